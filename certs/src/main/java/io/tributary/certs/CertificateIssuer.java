@@ -92,23 +92,22 @@ final class CertificateIssuer {
    * Makes a root: P-384, signs certificates and revocation lists, with one intermediate below it.
    */
   Issued root() {
-    return checked(
-        () -> {
-          KeyPair pair = ellipticCurve("secp384r1");
-          // The label tells two roots apart in messages: two names alike would hide a mix-up.
-          byte[] label = new byte[ROOT_LABEL_BYTES];
-          random.nextBytes(label);
-          X500Name name = name("Tributary root " + HexFormat.of().formatHex(label));
-          return new Issued(
-              sign(
-                  authority(
-                      builder(name, name, pair.getPublic(), validity.root(), null),
-                      1,
-                      pair.getPublic(),
-                      pair.getPublic()),
-                  pair.getPrivate()),
-              pair.getPrivate());
-        });
+    return checked(() -> {
+      KeyPair pair = ellipticCurve("secp384r1");
+      // The label tells two roots apart in messages: two names alike would hide a mix-up.
+      byte[] label = new byte[ROOT_LABEL_BYTES];
+      random.nextBytes(label);
+      X500Name name = name("Tributary root " + HexFormat.of().formatHex(label));
+      return new Issued(
+          sign(
+              authority(
+                  builder(name, name, pair.getPublic(), validity.root(), null),
+                  1,
+                  pair.getPublic(),
+                  pair.getPublic()),
+              pair.getPrivate()),
+          pair.getPrivate());
+    });
   }
 
   /**
@@ -118,30 +117,29 @@ final class CertificateIssuer {
    * such a certificate does not count towards the path length (RFC 5280, 4.2.1.9).
    */
   Issued issuer(Issued root) {
-    return checked(
-        () -> {
-          KeyPair pair = siteKey();
-          X500Name name =
-              root.certificate().getBasicConstraints() == 0
-                  ? subject(root)
-                  : name(Certificates.owner(root.certificate()).replace("root", "issuer"));
-          X509v3CertificateBuilder builder =
-              builder(
-                      subject(root),
-                      name,
-                      pair.getPublic(),
-                      validity.root(),
-                      Certificates.end(root.certificate()))
-                  .addExtension(
-                      Extension.extendedKeyUsage,
-                      false,
-                      new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
-          return new Issued(
-              sign(
-                  authority(builder, 0, pair.getPublic(), root.certificate().getPublicKey()),
-                  root.key()),
-              pair.getPrivate());
-        });
+    return checked(() -> {
+      KeyPair pair = siteKey();
+      X500Name name =
+          root.certificate().getBasicConstraints() == 0
+              ? subject(root)
+              : name(Certificates.owner(root.certificate()).replace("root", "issuer"));
+      X509v3CertificateBuilder builder =
+          builder(
+                  subject(root),
+                  name,
+                  pair.getPublic(),
+                  validity.root(),
+                  Certificates.end(root.certificate()))
+              .addExtension(
+                  Extension.extendedKeyUsage,
+                  false,
+                  new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
+      return new Issued(
+          sign(
+              authority(builder, 0, pair.getPublic(), root.certificate().getPublicKey()),
+              root.key()),
+          pair.getPrivate());
+    });
   }
 
   private static X509v3CertificateBuilder authority(
@@ -162,25 +160,23 @@ final class CertificateIssuer {
 
   /** Makes a revocation list, DER, of serial numbers and when each was revoked. */
   byte[] revocations(Issued issuer, Map<BigInteger, Instant> revoked, Duration life) {
-    return checked(
-        () -> {
-          X509v2CRLBuilder list =
-              new X509v2CRLBuilder(
-                      subject(issuer), Date.from(clock.instant().minus(Validity.CLOCK_SKEW)))
-                  .setNextUpdate(Date.from(clock.instant().plus(life)))
-                  .addExtension(
-                      Extension.cRLNumber, false, new CRLNumber(BigInteger.valueOf(clock.millis())))
-                  .addExtension(
-                      Extension.authorityKeyIdentifier,
-                      false,
-                      new JcaX509ExtensionUtils()
-                          .createAuthorityKeyIdentifier(issuer.certificate().getPublicKey()));
-          revoked.forEach(
-              (serial, at) ->
-                  list.addCRLEntry(
-                      serial, Date.from(at), org.bouncycastle.asn1.x509.CRLReason.unspecified));
-          return list.build(signer(issuer.key())).getEncoded();
-        });
+    return checked(() -> {
+      X509v2CRLBuilder list =
+          new X509v2CRLBuilder(
+                  subject(issuer), Date.from(clock.instant().minus(Validity.CLOCK_SKEW)))
+              .setNextUpdate(Date.from(clock.instant().plus(life)))
+              .addExtension(
+                  Extension.cRLNumber, false, new CRLNumber(BigInteger.valueOf(clock.millis())))
+              .addExtension(
+                  Extension.authorityKeyIdentifier,
+                  false,
+                  new JcaX509ExtensionUtils()
+                      .createAuthorityKeyIdentifier(issuer.certificate().getPublicKey()));
+      revoked.forEach((serial, at) ->
+          list.addCRLEntry(
+              serial, Date.from(at), org.bouncycastle.asn1.x509.CRLReason.unspecified));
+      return list.build(signer(issuer.key())).getEncoded();
+    });
   }
 
   private static X500Name subject(Issued authority) {
@@ -196,14 +192,13 @@ final class CertificateIssuer {
   }
 
   Issued coordinator(Issued root, HostNames hosts) {
-    return checked(
-        () ->
-            endEntity(
-                root,
-                ellipticCurve("secp256r1"),
-                "Tributary coordinator",
-                CertificateRole.COORDINATOR,
-                hosts.subjectAlternativeNames()));
+    return checked(() ->
+        endEntity(
+            root,
+            ellipticCurve("secp256r1"),
+            "Tributary coordinator",
+            CertificateRole.COORDINATOR,
+            hosts.subjectAlternativeNames()));
   }
 
   X509Certificate site(Issued issuer, SiteName site, PublicKey key, Duration life) {
@@ -226,22 +221,19 @@ final class CertificateIssuer {
     GeneralName uri =
         new GeneralName(
             GeneralName.uniformResourceIdentifier, "tributary://" + kind + "/" + site + limit);
-    return checked(
-        () ->
-            endEntity(
-                issuer, key, life, site.value(), CertificateRole.SITE, new GeneralNames(uri)));
+    return checked(() ->
+        endEntity(issuer, key, life, site.value(), CertificateRole.SITE, new GeneralNames(uri)));
   }
 
   /** Makes the receipt signer's certificate: Ed25519, and of no use in TLS. */
   Issued receipts(Issued root) {
-    return checked(
-        () ->
-            endEntity(
-                root,
-                KeyPairGenerator.getInstance("Ed25519").generateKeyPair(),
-                "Tributary receipts",
-                CertificateRole.RECEIPTS,
-                null));
+    return checked(() ->
+        endEntity(
+            root,
+            KeyPairGenerator.getInstance("Ed25519").generateKeyPair(),
+            "Tributary receipts",
+            CertificateRole.RECEIPTS,
+            null));
   }
 
   private Issued endEntity(

@@ -90,10 +90,9 @@ public record HostNames(List<String> values) {
         ? List.of(subjectAlternativeNames().getNames())
             .contains(new GeneralName(GeneralName.iPAddress, name))
         : values.stream()
-            .anyMatch(
-                own ->
-                    own.equalsIgnoreCase(name)
-                        || own.equalsIgnoreCase(name.replaceFirst("^[^.]+", "*")));
+            .anyMatch(own ->
+                own.equalsIgnoreCase(name)
+                    || own.equalsIgnoreCase(name.replaceFirst("^[^.]+", "*")));
   }
 
   /** Returns the extension's value. */

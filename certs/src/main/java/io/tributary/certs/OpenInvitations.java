@@ -43,13 +43,12 @@ final class OpenInvitations {
                   StandardCharsets.ISO_8859_1));
       return Optional.of(line)
           .filter(Matcher::matches)
-          .map(
-              parts ->
-                  new Open(
-                      parts.group(1),
-                      Instant.ofEpochSecond(Long.parseLong(parts.group(2))),
-                      Duration.ofSeconds(Long.parseLong(parts.group(3))),
-                      parts.group(4)))
+          .map(parts ->
+              new Open(
+                  parts.group(1),
+                  Instant.ofEpochSecond(Long.parseLong(parts.group(2))),
+                  Duration.ofSeconds(Long.parseLong(parts.group(3))),
+                  parts.group(4)))
           .filter(open -> clock.instant().isBefore(open.expiry()));
     } catch (IOException e) {
       return Optional.empty();

@@ -124,12 +124,11 @@ public final class SigningRequest {
   public static SigningRequest withNewKey(Path directory, SiteName site) {
     KeyPair pair = CertificateIssuer.siteKey();
     byte[] der =
-        CertificateIssuer.checked(
-            () ->
-                new JcaPKCS10CertificationRequestBuilder(
-                        CertificateIssuer.name(site.value()), pair.getPublic())
-                    .build(CertificateIssuer.signer(pair.getPrivate()))
-                    .getEncoded());
+        CertificateIssuer.checked(() ->
+            new JcaPKCS10CertificationRequestBuilder(
+                    CertificateIssuer.name(site.value()), pair.getPublic())
+                .build(CertificateIssuer.signer(pair.getPrivate()))
+                .getEncoded());
     Path keyFile = directory.resolve(CertificateFiles.SITE_KEY);
     try { // The key goes first and comes last: after a kill there is none, or one with its request.
       DurableFiles.createOwnerOnlyDirectories(directory);

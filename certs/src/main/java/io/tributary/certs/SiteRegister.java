@@ -124,18 +124,17 @@ public final class SiteRegister {
   /** Begins the register of a new authority. Keys that an earlier one revoked stay revoked. */
   void begin(Issued intermediate) {
     var unused =
-        files.writing(
-            () -> {
-              signer.replace(intermediate);
-              files.createFolders();
-              for (SiteName site : RegisterFiles.sites(files.invitations(), ".open")) {
-                Files.delete(files.invitationFile(site));
-              }
-              for (SiteName site : RegisterFiles.sites(files.issued(), ".pem")) {
-                Files.delete(files.issuedFile(site));
-              }
-              return signer.publish();
-            });
+        files.writing(() -> {
+          signer.replace(intermediate);
+          files.createFolders();
+          for (SiteName site : RegisterFiles.sites(files.invitations(), ".open")) {
+            Files.delete(files.invitationFile(site));
+          }
+          for (SiteName site : RegisterFiles.sites(files.issued(), ".pem")) {
+            Files.delete(files.issuedFile(site));
+          }
+          return signer.publish();
+        });
   }
 
   /**
@@ -151,19 +150,18 @@ public final class SiteRegister {
     byte[] secret = new byte[Invitation.SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     Instant expiry = clock.instant().plus(open).truncatedTo(ChronoUnit.SECONDS);
-    return files.writing(
-        () -> {
-          var unusedUsable = signer.issuer();
-          requireKind(site, false);
-          invitations.dropExpired();
-          if (RegisterFiles.sites(files.invitations(), ".open").size() >= MAX_INVITATIONS) {
-            throw refused(
-                MAX_INVITATIONS
-                    + " invitations are open, the most there may be: wait until some are used");
-          }
-          invitations.keep(site, new Open(Sha256.hex(secret), expiry, life, UNUSED));
-          return new Invitation(site, address, root, HexFormat.of().formatHex(secret), expiry);
-        });
+    return files.writing(() -> {
+      var unusedUsable = signer.issuer();
+      requireKind(site, false);
+      invitations.dropExpired();
+      if (RegisterFiles.sites(files.invitations(), ".open").size() >= MAX_INVITATIONS) {
+        throw refused(
+            MAX_INVITATIONS
+                + " invitations are open, the most there may be: wait until some are used");
+      }
+      invitations.keep(site, new Open(Sha256.hex(secret), expiry, life, UNUSED));
+      return new Invitation(site, address, root, HexFormat.of().formatHex(secret), expiry);
+    });
   }
 
   /** Whether any invitation is open. */
@@ -182,33 +180,29 @@ public final class SiteRegister {
   public List<X509Certificate> enrol(SigningRequest request, byte[] secret) {
     String key = Certificates.fingerprint(request.key());
     byte[] offered = Sha256.begin().digest(secret);
-    return files.writing(
-        () -> {
-          Open open =
-              invitations
-                  .find(request.site())
-                  .filter(
-                      each ->
-                          MessageDigest.isEqual(
-                              HexFormat.of().parseHex(each.secretHash()), offered))
-                  .orElseThrow(
-                      () ->
-                          refused(
-                              "the invitation is unknown, used, replaced or expired: ask the"
-                                  + " operator for a new one"));
-          if (!open.key().equals(UNUSED) && !open.key().equals(key)) {
-            throw refused(
-                "the invitation was used with another key: if that was not you, ask the operator to"
-                    + " revoke this site at once");
-          }
-          revocations.requireNotRevoked(request.key());
-          invitations.keep(
-              request.site(), new Open(open.secretHash(), open.expiry(), open.life(), key));
-          Optional<X509Certificate> given =
-              open.key().equals(key) ? fresh(request.site(), request.key()) : Optional.empty();
-          return chain(
-              given.isPresent() ? given.get() : issue(request.site(), request.key(), open.life()));
-        });
+    return files.writing(() -> {
+      Open open =
+          invitations
+              .find(request.site())
+              .filter(each ->
+                  MessageDigest.isEqual(HexFormat.of().parseHex(each.secretHash()), offered))
+              .orElseThrow(() ->
+                  refused(
+                      "the invitation is unknown, used, replaced or expired: ask the"
+                          + " operator for a new one"));
+      if (!open.key().equals(UNUSED) && !open.key().equals(key)) {
+        throw refused(
+            "the invitation was used with another key: if that was not you, ask the operator to"
+                + " revoke this site at once");
+      }
+      revocations.requireNotRevoked(request.key());
+      invitations.keep(
+          request.site(), new Open(open.secretHash(), open.expiry(), open.life(), key));
+      Optional<X509Certificate> given =
+          open.key().equals(key) ? fresh(request.site(), request.key()) : Optional.empty();
+      return chain(
+          given.isPresent() ? given.get() : issue(request.site(), request.key(), open.life()));
+    });
   }
 
   /** Whether an invitation is still open that this site's key has used. */
@@ -227,11 +221,10 @@ public final class SiteRegister {
 
   /** Issues a site's certificate on the operator's word; returns it and the intermediate's. */
   public List<X509Certificate> sign(SiteName site, PublicKey key, Duration life) {
-    return files.writing(
-        () -> {
-          revocations.requireNotRevoked(key);
-          return chain(issue(site, key, life));
-        });
+    return files.writing(() -> {
+      revocations.requireNotRevoked(key);
+      return chain(issue(site, key, life));
+    });
   }
 
   /**
@@ -240,20 +233,19 @@ public final class SiteRegister {
    */
   public List<X509Certificate> renew(PeerIdentity.Site site) {
     PublicKey key = site.certificate().getPublicKey();
-    return files.writing(
-        () -> {
-          if (isRevoked(site)) {
-            throw refused(
-                "this key is not that of site "
-                    + site.name()
-                    + " any more: ask the operator for an invitation");
-          }
-          Optional<X509Certificate> given = fresh(site.name(), key);
-          return chain(
-              given.isPresent()
-                  ? given.get()
-                  : issue(site.name(), key, Certificates.life(site.certificate())));
-        });
+    return files.writing(() -> {
+      if (isRevoked(site)) {
+        throw refused(
+            "this key is not that of site "
+                + site.name()
+                + " any more: ask the operator for an invitation");
+      }
+      Optional<X509Certificate> given = fresh(site.name(), key);
+      return chain(
+          given.isPresent()
+              ? given.get()
+              : issue(site.name(), key, Certificates.life(site.certificate())));
+    });
   }
 
   /**
@@ -264,14 +256,12 @@ public final class SiteRegister {
     return recorded
         .newest(site)
         .filter(own -> own.getPublicKey().equals(key))
-        .filter(
-            own ->
-                clock
-                        .instant()
-                        .plus(Certificates.life(own).dividedBy(2))
-                        .isBefore(Certificates.end(own))
-                    || Certificates.end(own)
-                        .equals(Certificates.end(signer.issuer().certificate())));
+        .filter(own ->
+            clock
+                    .instant()
+                    .plus(Certificates.life(own).dividedBy(2))
+                    .isBefore(Certificates.end(own))
+                || Certificates.end(own).equals(Certificates.end(signer.issuer().certificate())));
   }
 
   private X509Certificate issue(SiteName site, PublicKey key, Duration life) throws IOException {
@@ -283,11 +273,9 @@ public final class SiteRegister {
    */
   List<X509Certificate> signPerson(
       String kind, SiteName name, Set<String> studies, PublicKey key, Duration life) {
-    return files.writing(
-        () ->
-            chain(
-                record(
-                    name, signer.maker().client(signer.issuer(), kind, name, studies, key, life))));
+    return files.writing(() ->
+        chain(
+            record(name, signer.maker().client(signer.issuer(), kind, name, studies, key, life))));
   }
 
   /** A name is a site's or a person's for good: a new key revokes the one before. */
@@ -377,17 +365,14 @@ public final class SiteRegister {
               .reduce((earlier, later) -> later);
       entries.add(
           newest
-              .map(
-                  own ->
-                      new Entry(
-                          site,
-                          begun && isRevoked(new PeerIdentity.Site(site, own))
-                              ? "revoked"
-                              : clock.instant().isAfter(Certificates.end(own))
-                                  ? "expired"
-                                  : "valid",
-                          own,
-                          Certificates.end(own)))
+              .map(own ->
+                  new Entry(
+                      site,
+                      begun && isRevoked(new PeerIdentity.Site(site, own))
+                          ? "revoked"
+                          : clock.instant().isAfter(Certificates.end(own)) ? "expired" : "valid",
+                      own,
+                      Certificates.end(own)))
               .orElse(new Entry(site, "damaged", null, null)));
     }
     for (SiteName site :
@@ -407,32 +392,28 @@ public final class SiteRegister {
    */
   public void revoke(SiteName site, boolean unknownToo) {
     var unused =
-        files.writing(
-            () -> {
-              if (!unknownToo
-                  && inherited.certificates(site).isEmpty()
-                  && Files.notExists(files.issuedFile(site))
-                  && Files.notExists(files.invitationFile(site))) {
-                List<String> known =
-                    RegisterFiles.sites(files.issued(), ".pem").stream()
-                        .map(SiteName::value)
-                        .toList();
-                throw refused(
-                    "nothing was revoked: %s knows no site %s%s. If its certificate was issued elsewhere, pass --force"
-                        .formatted(
-                            directory,
-                            site,
-                            ClosestName.of(site.value(), known)
-                                .map(name -> " (did you mean " + name + "?)")
-                                .orElse("")));
-              }
-              revocations.revoke(site);
-              for (X509Certificate each :
-                  recorded.withInherited(site, recorded.certificates(site))) {
-                revocations.revoke(each.getPublicKey());
-              }
-              return invitations.withdraw(site);
-            });
+        files.writing(() -> {
+          if (!unknownToo
+              && inherited.certificates(site).isEmpty()
+              && Files.notExists(files.issuedFile(site))
+              && Files.notExists(files.invitationFile(site))) {
+            List<String> known =
+                RegisterFiles.sites(files.issued(), ".pem").stream().map(SiteName::value).toList();
+            throw refused(
+                "nothing was revoked: %s knows no site %s%s. If its certificate was issued elsewhere, pass --force"
+                    .formatted(
+                        directory,
+                        site,
+                        ClosestName.of(site.value(), known)
+                            .map(name -> " (did you mean " + name + "?)")
+                            .orElse("")));
+          }
+          revocations.revoke(site);
+          for (X509Certificate each : recorded.withInherited(site, recorded.certificates(site))) {
+            revocations.revoke(each.getPublicKey());
+          }
+          return invitations.withdraw(site);
+        });
   }
 
   /**
@@ -461,17 +442,16 @@ public final class SiteRegister {
   /** Writes the list if it is a day old or lacks a revocation, and forgets expired invitations. */
   public void keepUp() {
     var unused =
-        files.writing(
-            () -> {
-              invitations.dropExpired();
-              Path file = directory.resolve(CertificateFiles.CRL);
-              Instant written =
-                  Files.exists(file) ? Files.getLastModifiedTime(file).toInstant() : Instant.EPOCH;
-              return written.isBefore(clock.instant().minus(Duration.ofDays(1)))
-                      || written.isBefore(Files.getLastModifiedTime(files.revoked()).toInstant())
-                  ? signer.publish()
-                  : file;
-            });
+        files.writing(() -> {
+          invitations.dropExpired();
+          Path file = directory.resolve(CertificateFiles.CRL);
+          Instant written =
+              Files.exists(file) ? Files.getLastModifiedTime(file).toInstant() : Instant.EPOCH;
+          return written.isBefore(clock.instant().minus(Duration.ofDays(1)))
+                  || written.isBefore(Files.getLastModifiedTime(files.revoked()).toInstant())
+              ? signer.publish()
+              : file;
+        });
   }
 
   /** Throws a {@link UserErrorException} unless certificates can be issued now. */

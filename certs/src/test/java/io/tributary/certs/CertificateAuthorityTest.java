@@ -139,14 +139,13 @@ class CertificateAuthorityTest {
     authority().init(HostNames.LOCAL, true);
     Path north = authority().siteDirectory(NORTH);
     TlsMaterial.loadCoordinator(directory(), CLOCK);
-    assertThatThrownBy(
-            () ->
-                TlsMaterial.load(
-                    CertificateRole.SITE,
-                    north.resolve("site.pem"),
-                    north.resolve("site-key.pem"),
-                    directory().resolve("ca.pem"),
-                    CLOCK))
+    assertThatThrownBy(() ->
+            TlsMaterial.load(
+                CertificateRole.SITE,
+                north.resolve("site.pem"),
+                north.resolve("site-key.pem"),
+                directory().resolve("ca.pem"),
+                CLOCK))
         .hasMessageContaining("was not issued by the authority in");
     authority().issueSite(NORTH, true);
     TlsMaterial.loadSite(north, CLOCK);
@@ -169,10 +168,8 @@ class CertificateAuthorityTest {
         .contains("ca.pem is missing", "certs init");
     authority().init(HostNames.LOCAL, false);
     Clock later = Clock.offset(CLOCK, Duration.ofDays(3651));
-    assertFailed(
-            () ->
-                new CertificateAuthority(directory(), later, Validity.DEFAULT)
-                    .issueSite(NORTH, false))
+    assertFailed(() ->
+            new CertificateAuthority(directory(), later, Validity.DEFAULT).issueSite(NORTH, false))
         .contains("issuer.pem expired at");
     Files.copy(
         directory().resolve("coordinator-key.pem"),

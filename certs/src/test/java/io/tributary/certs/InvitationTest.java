@@ -18,14 +18,12 @@ class InvitationTest {
             "https:7443", "https:7443",
             "https://fed.example.org/", "https+fed.example.org+",
             "https://[::1]:8443/a/b", "https+[::1]:8443+a+b")
-        .forEach(
-            (address, written) -> {
-              Invitation invitation =
-                  new Invitation(new SiteName("north"), address, root, secret, expiry);
-              assertThat(invitation.line())
-                  .isEqualTo(
-                      "tributary://north@%s/%s/%s/%s".formatted(written, root, secret, expiry));
-              assertThat(Invitation.parse(invitation.line())).isEqualTo(invitation);
-            });
+        .forEach((address, written) -> {
+          Invitation invitation =
+              new Invitation(new SiteName("north"), address, root, secret, expiry);
+          assertThat(invitation.line())
+              .isEqualTo("tributary://north@%s/%s/%s/%s".formatted(written, root, secret, expiry));
+          assertThat(Invitation.parse(invitation.line())).isEqualTo(invitation);
+        });
   }
 }

@@ -137,10 +137,9 @@ class RootOnlyAuthorityTest {
 
   @Test
   void aPersonCannotTakeAnOldSitesName() {
-    assertThatThrownBy(
-            () ->
-                new CertificateAuthority(pki, CLOCK, Validity.DEFAULT)
-                    .issuePerson("operator", NORTH, directory.resolve("person"), false))
+    assertThatThrownBy(() ->
+            new CertificateAuthority(pki, CLOCK, Validity.DEFAULT)
+                .issuePerson("operator", NORTH, directory.resolve("person"), false))
         .hasMessageContaining("is the name of a site");
   }
 

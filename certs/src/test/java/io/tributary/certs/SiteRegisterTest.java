@@ -54,10 +54,8 @@ class SiteRegisterTest {
     assertThatThrownBy(() -> onDay(2).enrol(request("a"), secret)).hasMessageContaining("expired");
     assertThatThrownBy(() -> onDay(0).enrol(request("a"), new byte[16]))
         .hasMessageContaining("unknown");
-    assertThatThrownBy(
-            () ->
-                onDay(0)
-                    .enrol(SigningRequest.in(sites.resolve("c"), new SiteName("south")), secret))
+    assertThatThrownBy(() ->
+            onDay(0).enrol(SigningRequest.in(sites.resolve("c"), new SiteName("south")), secret))
         .hasMessageContaining("unknown");
     List<X509Certificate> chain = onDay(0).enrol(request("a"), secret);
     assertThat(onDay(0).enrol(request("a"), secret)).as("a lost answer").isEqualTo(chain);

@@ -126,12 +126,11 @@ final class HelpGroups {
         new StringJoiner(" ", "", System.lineSeparator()).add(command.qualifiedName());
     command
         .positionalParameters()
-        .forEach(
-            each ->
-                words.add(
-                    help.parameterLabelRenderer()
-                        .renderParameterLabel(each, help.ansi(), List.of())
-                        .toString()));
+        .forEach(each ->
+            words.add(
+                help.parameterLabelRenderer()
+                    .renderParameterLabel(each, help.ansi(), List.of())
+                    .toString()));
     visibleOptions(command).stream()
         .filter(option -> option.required() && option.group() == null)
         .forEach(option -> words.add(option.longestName() + "=" + option.paramLabel()));

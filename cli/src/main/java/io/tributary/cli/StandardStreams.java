@@ -45,11 +45,10 @@ public final class StandardStreams {
   /** Java 19 and later name an encoding for every stream: the console's, or else the system's. */
   private static Optional<String> consoleEncoding(String name) {
     return Optional.ofNullable(System.getProperty(name + ".encoding"))
-        .filter(
-            encoding ->
-                encoding.equals(UTF_8.name())
-                    || !encoding.equals(System.getProperty("native.encoding"))
-                    || isOnTerminal());
+        .filter(encoding ->
+            encoding.equals(UTF_8.name())
+                || !encoding.equals(System.getProperty("native.encoding"))
+                || isOnTerminal());
   }
 
   /** From Java 22 on there may be a console without a terminal, which a new method tells. */

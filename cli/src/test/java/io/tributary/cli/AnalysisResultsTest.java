@@ -27,15 +27,14 @@ class AnalysisResultsTest extends ExampleFederation {
     Files.writeString(
         directory.resolve("t.csv"),
         IntStream.range(0, 120)
-            .mapToObj(
-                i ->
-                    "%s,%s,%s,%s,%s\n"
-                        .formatted(
-                            i,
-                            i % 2 == 0 ? "a" : "b",
-                            i < 60 ? "<b>yes" : "no",
-                            1 + (i * 7 % 40),
-                            (i % 3 == 0) == (i < 60) ? "survived" : "died"))
+            .mapToObj(i ->
+                "%s,%s,%s,%s,%s\n"
+                    .formatted(
+                        i,
+                        i % 2 == 0 ? "a" : "b",
+                        i < 60 ? "<b>yes" : "no",
+                        1 + (i * 7 % 40),
+                        (i % 3 == 0) == (i < 60) ? "survived" : "died"))
             .collect(Collectors.joining("", "id,hospital,=smoker,follow_up,status\n", "")));
   }
 

@@ -367,10 +367,8 @@ class BadInputTest {
   private static void namesJobs(CommandLine command) {
     assertThat(command.getCommandSpec().positionalParameters())
         .as(command.getCommandSpec().qualifiedName())
-        .allMatch(
-            named ->
-                List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL")
-                    .contains(named.paramLabel()));
+        .allMatch(named ->
+            List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL").contains(named.paramLabel()));
     assertThat(command.getCommandSpec().options())
         .noneMatch(option -> option.longestName().equals("--run"));
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);

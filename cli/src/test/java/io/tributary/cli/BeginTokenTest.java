@@ -45,11 +45,11 @@ class BeginTokenTest {
         "post_processor",
         Json.MAPPER.readTree(
             """
-        {"type": "Sequence", "processors": [{"type": "TemplateProcessing",
-         "single": [{"SpecialToken": {"id": "<open>", "type_id": 0}}, {"Sequence": {"id": "A", "type_id": 0}}],
-         "pair": [{"Sequence": {"id": "A", "type_id": 0}}, {"Sequence": {"id": "B", "type_id": 0}}],
-         "special_tokens": {"<open>": {"id": "<open>", "ids": [256], "tokens": ["<open>"]}}}]}
-        """));
+            {"type": "Sequence", "processors": [{"type": "TemplateProcessing",
+             "single": [{"SpecialToken": {"id": "<open>", "type_id": 0}}, {"Sequence": {"id": "A", "type_id": 0}}],
+             "pair": [{"Sequence": {"id": "A", "type_id": 0}}, {"Sequence": {"id": "B", "type_id": 0}}],
+             "special_tokens": {"<open>": {"id": "<open>", "ids": [256], "tokens": ["<open>"]}}}]}
+            """));
     Files.writeString(file, tokenizer.toString());
     work.write("sites/east.jsonl", "{\"text\": \"abcdefghijk\"}\n".repeat(20));
   }
@@ -72,13 +72,12 @@ class BeginTokenTest {
             IntStream.range(0, 8)
                 .filter(batch::present)
                 .map(batch::input)
-                .mapToObj(
-                    id ->
-                        switch (id) {
-                          case 256 -> "^";
-                          case 258 -> "$";
-                          default -> Character.toString(id);
-                        })
+                .mapToObj(id ->
+                    switch (id) {
+                      case 256 -> "^";
+                      case 258 -> "$";
+                      default -> Character.toString(id);
+                    })
                 .collect(Collectors.joining()));
       }
     }
@@ -89,9 +88,8 @@ class BeginTokenTest {
   void everyWindowAndEveryTextWithinOneHasIt() {
     assertThat(windows(""))
         .hasSizeGreaterThan(20)
-        .allMatch(
-            window ->
-                window.startsWith("^") && "^abcdefghijk$".repeat(2).contains(window.substring(1)));
+        .allMatch(window ->
+            window.startsWith("^") && "^abcdefghijk$".repeat(2).contains(window.substring(1)));
     assertThat(windows(WITHOUT))
         .hasSizeGreaterThan(20)
         .allMatch("abcdefghijk$".repeat(2)::contains);

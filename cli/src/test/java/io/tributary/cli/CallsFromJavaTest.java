@@ -45,10 +45,10 @@ class CallsFromJavaTest {
         workspace.write(
             "job.yaml",
             """
-    {name: side, rounds: 2, model: {preset: logistic-regression}, round: {cohort: 2},
-     local: {learning-rate: 0.5, steps: 2},
-     data: {features: [{name: x, range: [0, 99]}], label: {name: y, classes: [low, high]}}}
-    """);
+            {name: side, rounds: 2, model: {preset: logistic-regression}, round: {cohort: 2},
+             local: {learning-rate: 0.5, steps: 2},
+             data: {features: [{name: x, range: [0, 99]}], label: {name: y, classes: [low, high]}}}
+            """);
     table =
         workspace.write(
             "all.csv",

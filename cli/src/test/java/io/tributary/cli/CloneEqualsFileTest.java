@@ -111,11 +111,10 @@ class CloneEqualsFileTest {
     try {
       Submission clone =
           JobChanges.clone(source.get(), unset, set, CloneEqualsFileTest::resolve, said::add);
-      file.ifPresent(
-          wanted ->
-              assertThat(List.of(clone.job(), clone.openKeys()))
-                  .as("%s to %s", before, after)
-                  .isEqualTo(List.of(wanted.job(), wanted.openKeys())));
+      file.ifPresent(wanted ->
+          assertThat(List.of(clone.job(), clone.openKeys()))
+              .as("%s to %s", before, after)
+              .isEqualTo(List.of(wanted.job(), wanted.openKeys())));
     } catch (UserErrorException e) {
       said.add(e.getMessage());
     }

@@ -35,11 +35,11 @@ class ConsortiumIT extends ExampleFederation {
   private static final List<String> SITES = List.of("a", "b", "c", "d", "e", "f");
   private static final String TRAINING =
       """
-    rounds: 6
-    model: {preset: logistic-regression}
-    data: {features: [{name: %s, kind: number, range: [-5, 6]}], label: {name: kind, classes: [ill, well]}}
-    local: {learning-rate: 0.05, batch-size: 32, steps: 2}
-    """;
+      rounds: 6
+      model: {preset: logistic-regression}
+      data: {features: [{name: %s, kind: number, range: [-5, 6]}], label: {name: kind, classes: [ill, well]}}
+      local: {learning-rate: 0.05, batch-size: 32, steps: 2}
+      """;
   private static final String MASKED = TRAINING + "privacy: {masked: true}\n";
   private static final String ANALYSIS =
       "analysis: {method: logistic, outcome: {name: kind, values: [ill, well]}, covariates: [{name: %s}]}\n";
@@ -148,12 +148,12 @@ class ConsortiumIT extends ExampleFederation {
     Files.writeString(
         directory.resolve(config),
         """
-    listen: {host: 127.0.0.1, port: %d}
-    admin: {port: 0}
-    home: home
-    tls: {directory: pki}
-    on-event: cat >> '%s'
-    """
+        listen: {host: 127.0.0.1, port: %d}
+        admin: {port: 0}
+        home: home
+        tls: {directory: pki}
+        on-event: cat >> '%s'
+        """
             .formatted(port, directory.resolve("events.txt")));
     Random random = new Random(1);
     for (String site : SITES) {
@@ -164,12 +164,12 @@ class ConsortiumIT extends ExampleFederation {
       Files.writeString(
           directory.resolve(site + ".yaml"),
           """
-    coordinator: {host: 127.0.0.1, port: %d}
-    home: SITE/home
-    tls: {certificate: SITE/site.pem, key: SITE/site-key.pem, ca: SITE/ca.pem}
-    data: SITE/patients.csv
-    datasets: {labs: SITE/labs.csv}
-    """
+          coordinator: {host: 127.0.0.1, port: %d}
+          home: SITE/home
+          tls: {certificate: SITE/site.pem, key: SITE/site-key.pem, ca: SITE/ca.pem}
+          data: SITE/patients.csv
+          datasets: {labs: SITE/labs.csv}
+          """
               .formatted(port)
               .replace("SITE", site));
     }

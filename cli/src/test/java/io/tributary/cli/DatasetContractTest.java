@@ -153,10 +153,8 @@ class DatasetContractTest {
       ScoringSet validation = dataset.usable(split.heldOut());
       List<SiteData> sides =
           Stream.of(dataset.usable(split.training()), validation)
-              .map(
-                  side ->
-                      dataset.select(
-                          IntStream.of(ScoringSet.flat(side.records())).sorted().toArray()))
+              .map(side ->
+                  dataset.select(IntStream.of(ScoringSet.flat(side.records())).sorted().toArray()))
               .toList();
       assertThat(sides.stream().flatMapToLong(side -> Datasets.of(job, side).identities()))
           .hasSize(DataKind.RECORDS)
@@ -346,12 +344,11 @@ class DatasetContractTest {
     Dataset all = Datasets.of(today.job(), ((SimulatedRecords) today.data()).all());
     List<Long> records = all.identities().boxed().toList();
     assertThat(DataKind.sites(today).values())
-        .map(
-            site ->
-                Datasets.of(today.job(), site)
-                    .identities()
-                    .mapToObj(record -> records.indexOf(record) % 6 / 2)
-                    .toList())
+        .map(site ->
+            Datasets.of(today.job(), site)
+                .identities()
+                .mapToObj(record -> records.indexOf(record) % 6 / 2)
+                .toList())
         .containsExactlyInAnyOrder(nCopies(20, 0), nCopies(20, 1), nCopies(20, 2));
 
     Scenario skewed = kind.scenario(here, "dirichlet:0.1").data(parts);

@@ -48,15 +48,14 @@ class DeployedFolderTest extends ExampleFederation {
     try (Stream<Path> files = Files.list(folder)) {
       assertThat(files)
           .hasSize(hasBase ? 4 : 3)
-          .allSatisfy(
-              file -> {
-                assertThat(file.getFileName().toString())
-                    .matches("(model|tributary_history).json|[0-9a-f]{64}.(f32|base)");
-                assertThat(Files.isSymbolicLink(file)).isFalse();
-                assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(1);
-                assertThat(Files.getPosixFilePermissions(file))
-                    .contains(PosixFilePermission.OTHERS_READ);
-              });
+          .allSatisfy(file -> {
+            assertThat(file.getFileName().toString())
+                .matches("(model|tributary_history).json|[0-9a-f]{64}.(f32|base)");
+            assertThat(Files.isSymbolicLink(file)).isFalse();
+            assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(1);
+            assertThat(Files.getPosixFilePermissions(file))
+                .contains(PosixFilePermission.OTHERS_READ);
+          });
     }
     return said;
   }

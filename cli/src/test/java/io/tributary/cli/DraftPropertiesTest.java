@@ -139,12 +139,11 @@ class DraftPropertiesTest {
       throws IOException {
     String text =
         IntStream.range(-1, rows)
-            .mapToObj(
-                row ->
-                    IntStream.range(0, header.size())
-                        .mapToObj(c -> row < 0 ? header.get(c) : columns.get(c).apply(row))
-                        .map(cell -> '"' + cell.toString().replace("\"", "\"\"") + '"')
-                        .collect(Collectors.joining(",")))
+            .mapToObj(row ->
+                IntStream.range(0, header.size())
+                    .mapToObj(c -> row < 0 ? header.get(c) : columns.get(c).apply(row))
+                    .map(cell -> '"' + cell.toString().replace("\"", "\"\"") + '"')
+                    .collect(Collectors.joining(",")))
             .collect(Collectors.joining("\n", "", "\n"));
     return new Workspace(directory).write("table.csv", text);
   }

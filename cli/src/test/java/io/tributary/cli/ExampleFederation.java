@@ -66,10 +66,9 @@ abstract class ExampleFederation {
     try (Stream<Path> files = Files.walk(Path.of("../examples", example))) {
       for (Path file :
           files
-              .filter(
-                  each ->
-                      Files.isRegularFile(each)
-                          && (each.getNameCount() == 4 || each.toString().endsWith(".png")))
+              .filter(each ->
+                  Files.isRegularFile(each)
+                      && (each.getNameCount() == 4 || each.toString().endsWith(".png")))
               .toList()) {
         Path copy = directory.resolve(file.subpath(3, file.getNameCount()));
         Files.createDirectories(copy.getParent());

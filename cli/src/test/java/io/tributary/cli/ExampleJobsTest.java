@@ -31,15 +31,14 @@ class ExampleJobsTest {
       // A preset stands in for a model of the hub.
       JobSpec job =
           UnresolvedJob.of(Files.readAllBytes(file), file.toString())
-              .map(
-                  named ->
-                      named.resolved(
-                          TransformerConfig.preset("llama-tiny")
-                              .edit()
-                              .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
-                              .build(),
-                          null,
-                          () -> 2))
+              .map(named ->
+                  named.resolved(
+                      TransformerConfig.preset("llama-tiny")
+                          .edit()
+                          .base(new BaseModel("a", null, "0".repeat(64), 1, false, false))
+                          .build(),
+                      null,
+                      () -> 2))
               .orElseGet(() -> JobSpec.read(file));
       assertThat(job.rounds()).as(file.toString()).isPositive();
     }

@@ -191,12 +191,10 @@ class FineTuningDataTest {
             "must be a list",
             "kind: full, tokens: [3]",
             "lora")
-        .forEach(
-            (tuning, reason) ->
-                assertThatThrownBy(
-                        () -> JobFiles.read(job("from: tiny, tuning: {" + tuning + "}", "")))
-                    .isInstanceOf(UserErrorException.class)
-                    .hasMessageContaining(reason));
+        .forEach((tuning, reason) ->
+            assertThatThrownBy(() -> JobFiles.read(job("from: tiny, tuning: {" + tuning + "}", "")))
+                .isInstanceOf(UserErrorException.class)
+                .hasMessageContaining(reason));
   }
 
   @Test
@@ -228,13 +226,12 @@ class FineTuningDataTest {
     work.write(
         "chats.jsonl",
         IntStream.range(0, 15)
-            .mapToObj(
-                i ->
-                    """
-                    {"messages": [{"role": "user", "content": "q%d", "name": null}, {"role": "assistant", "content": "wrong", "loss": false}, \
-                    {"role": "user", "content": "again"}, {"role": "assistant", "content": "right", "loss": true, "loss_scale": 0}]}
-                    """
-                        .formatted(i))
+            .mapToObj(i ->
+                """
+                {"messages": [{"role": "user", "content": "q%d", "name": null}, {"role": "assistant", "content": "wrong", "loss": false}, \
+                {"role": "user", "content": "again"}, {"role": "assistant", "content": "right", "loss": true, "loss_scale": 0}]}
+                """
+                    .formatted(i))
             .collect(Collectors.joining()));
     job("from: tiny", "");
     work.write(

@@ -310,16 +310,15 @@ class GovernanceTest extends ExampleFederation {
                   .get()
                   .code())
           .isEqualTo(403);
-      assertThatThrownBy(
-              () ->
-                  wire.ask(
-                          route,
-                          TlsContexts.forSite(
-                              Kinds.with(person, "role", CertificateRole.SITE),
-                              TlsProvider.preferred()),
-                          ClientMessages.certificate(true),
-                          session -> {})
-                      .get())
+      assertThatThrownBy(() ->
+              wire.ask(
+                      route,
+                      TlsContexts.forSite(
+                          Kinds.with(person, "role", CertificateRole.SITE),
+                          TlsProvider.preferred()),
+                      ClientMessages.certificate(true),
+                      session -> {})
+                  .get())
           .hasMessageContaining("auditor bob is no site");
     }
   }

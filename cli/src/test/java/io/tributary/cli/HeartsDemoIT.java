@@ -70,12 +70,10 @@ class HeartsDemoIT {
       processes.forEach(logs::add);
       assertThat(logs)
           .hasSize(7)
-          .allSatisfy(
-              log ->
-                  assertThat(
-                          Files.readAllLines(log).stream()
-                              .filter(line -> line.contains(" org.nd4j.")))
-                      .isEmpty());
+          .allSatisfy(log ->
+              assertThat(
+                      Files.readAllLines(log).stream().filter(line -> line.contains(" org.nd4j.")))
+                  .isEmpty());
     }
   }
 

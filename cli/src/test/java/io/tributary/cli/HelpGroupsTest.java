@@ -59,10 +59,9 @@ class HelpGroupsTest {
         .hasSizeLessThan(6);
     command.getCommandSpec().options().stream()
         .filter(option -> !option.hidden() && !option.negatable())
-        .forEach(
-            option ->
-                assertThat(help)
-                    .containsPattern("(?m)^ {2,6}(-\\S+, )*" + option.longestName() + "\\b"));
+        .forEach(option ->
+            assertThat(help)
+                .containsPattern("(?m)^ {2,6}(-\\S+, )*" + option.longestName() + "\\b"));
     command.getSubcommands().values().forEach(each -> check(each, checked));
   }
 

@@ -67,9 +67,8 @@ class JavaPredictionTest {
     }
     if (answer instanceof Prediction.MultiLabel several) {
       return several.probabilities().entrySet().stream()
-          .mapToDouble(
-              each ->
-                  -Math.log(label.contains(each.getKey()) ? each.getValue() : 1 - each.getValue()))
+          .mapToDouble(each ->
+              -Math.log(label.contains(each.getKey()) ? each.getValue() : 1 - each.getValue()))
           .average()
           .orElseThrow();
     }
@@ -122,13 +121,12 @@ class JavaPredictionTest {
       List<Prediction> together = predictor.predictAll(inputs);
       return IntStream.range(0, inputs.size())
           .parallel()
-          .mapToDouble(
-              i -> {
-                String label = rows.get(i).get("label");
-                double alone = loss(predictor.predict(inputs.get(i)), label);
-                assertThat(loss(together.get(i), label)).isCloseTo(alone, within(1e-4));
-                return alone;
-              })
+          .mapToDouble(i -> {
+            String label = rows.get(i).get("label");
+            double alone = loss(predictor.predict(inputs.get(i)), label);
+            assertThat(loss(together.get(i), label)).isCloseTo(alone, within(1e-4));
+            return alone;
+          })
           .average()
           .orElseThrow();
     }
@@ -182,10 +180,9 @@ class JavaPredictionTest {
         TrainedModel.open(at("run")).rowPredictor(Prediction.Classification.class)) {
       assertThat(rows(at("answers.csv")))
           .hasSize(300)
-          .allSatisfy(
-              row ->
-                  assertThat(predictor.predict(row.toMap()).probabilities().get("b"))
-                      .isCloseTo(Double.parseDouble(row.get("probability of b")), within(1e-11)));
+          .allSatisfy(row ->
+              assertThat(predictor.predict(row.toMap()).probabilities().get("b"))
+                  .isCloseTo(Double.parseDouble(row.get("probability of b")), within(1e-11)));
     }
   }
 

@@ -45,17 +45,17 @@ class JsonGrammarTest {
 
   static Stream<String> schemas() {
     return """
-        {"type": "integer", "exclusiveMinimum": -7.5, "maximum": 120}
-        {"type": "number", "exclusiveMinimum": 0, "exclusiveMaximum": 0.25}
-        {"type": "string", "minLength": 2, "maxLength": 3}
-        {"enum": ["é/", "名", "a\\"", "🙂", 15, null, [1, {"a": true}]]}
-        {"type": "array", "prefixItems": [{"type": "boolean"}, {"const": "x"}], "items": false, "minItems": 1}
-        {"type": "array", "items": {"type": ["number", "null"]}, "maxItems": 3}
-        {"anyOf": [{"type": "string", "format": "date"}, {"type": "string", "format": "uuid"}, {"type": "string", "format": "date-time"}]}
-        {"type": "object", "additionalProperties": {"type": "integer"}, "properties": {"a": {"type": "null"}}}
-        {"$ref": "#/$defs/N", "$defs": {"N": {"title": "N", "type": "object", "additionalProperties": false, "required": ["v"], "properties": {"v": {"enum": ["a", "ab"], "type": "string"}, "vv": {"anyOf": [{"$ref": "#/$defs/N"}, {"type": "null"}], "default": null}}}}}
-        {}
-        """
+    {"type": "integer", "exclusiveMinimum": -7.5, "maximum": 120}
+    {"type": "number", "exclusiveMinimum": 0, "exclusiveMaximum": 0.25}
+    {"type": "string", "minLength": 2, "maxLength": 3}
+    {"enum": ["é/", "名", "a\\"", "🙂", 15, null, [1, {"a": true}]]}
+    {"type": "array", "prefixItems": [{"type": "boolean"}, {"const": "x"}], "items": false, "minItems": 1}
+    {"type": "array", "items": {"type": ["number", "null"]}, "maxItems": 3}
+    {"anyOf": [{"type": "string", "format": "date"}, {"type": "string", "format": "uuid"}, {"type": "string", "format": "date-time"}]}
+    {"type": "object", "additionalProperties": {"type": "integer"}, "properties": {"a": {"type": "null"}}}
+    {"$ref": "#/$defs/N", "$defs": {"N": {"title": "N", "type": "object", "additionalProperties": false, "required": ["v"], "properties": {"v": {"enum": ["a", "ab"], "type": "string"}, "vv": {"anyOf": [{"$ref": "#/$defs/N"}, {"type": "null"}], "default": null}}}}}
+    {}
+    """
         .lines();
   }
 
@@ -218,10 +218,9 @@ class JsonGrammarTest {
   @Test
   void sizeAndDepthHaveLimits() {
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                JsonSchema.parse(
-                    "{\"type\": \"array\", \"items\": ".repeat(40) + "{}" + "}".repeat(40)))
+        .isThrownBy(() ->
+            JsonSchema.parse(
+                "{\"type\": \"array\", \"items\": ".repeat(40) + "{}" + "}".repeat(40)))
         .withMessageContaining("32 levels");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> JsonSchema.parse(" ".repeat(100_001)))

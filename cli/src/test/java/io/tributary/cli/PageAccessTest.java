@@ -176,13 +176,11 @@ class PageAccessTest extends ExampleFederation {
       String who = tab.ask(200, "GET /v1/me").path("who").asText();
       List<String> allowed =
           routes.stream()
-              .filter(
-                  route ->
-                      role.equals("operator")
-                          || SHARED
-                              .lines()
-                              .anyMatch(
-                                  line -> line.startsWith(route + ":") && line.contains(role)))
+              .filter(route ->
+                  role.equals("operator")
+                      || SHARED
+                          .lines()
+                          .anyMatch(line -> line.startsWith(route + ":") && line.contains(role)))
               .toList();
       assertThat(tab.may()).as(role).isEqualTo(allowed);
       for (String route : routes) {

@@ -59,13 +59,10 @@ class PrivateFineTuningTest {
 
   static Stream<Arguments> allCombinations() {
     return Stream.of("chat", "classes")
-        .flatMap(
-            data ->
-                Stream.of(DP_SGD, "masked: true", DP_SGD + ", masked: true")
-                    .flatMap(
-                        privacy ->
-                            Stream.of(false, true)
-                                .map(frozen -> Arguments.of(data, privacy, frozen))));
+        .flatMap(data ->
+            Stream.of(DP_SGD, "masked: true", DP_SGD + ", masked: true")
+                .flatMap(privacy ->
+                    Stream.of(false, true).map(frozen -> Arguments.of(data, privacy, frozen))));
   }
 
   /** The loss is measured without noise, by a plain job on the same model. */
@@ -183,13 +180,10 @@ class PrivateFineTuningTest {
 
   @Test
   void localStepsCannotShareTheirNoise() {
-    assertThatThrownBy(
-            () ->
-                job(
-                    "",
-                    "local: {steps: 4}, privacy: {"
-                        + DP_SGD
-                        + ", masked: true, shared-noise: true}"))
+    assertThatThrownBy(() ->
+            job(
+                "",
+                "local: {steps: 4}, privacy: {" + DP_SGD + ", masked: true, shared-noise: true}"))
         .hasMessageContaining("local steps cannot share their noise");
     assertThatThrownBy(
             () -> job("", "data: {classes: [a, b]}, privacy: {" + DP_SGD + ", shared-noise: true}"))

@@ -88,10 +88,9 @@ class RecallTest extends ExampleFederation {
 
   private List<String> found(JsonNode report) {
     return secrets.stream()
-        .filter(
-            secret ->
-                report.findValuesAsText("continuation").stream()
-                    .anyMatch(said -> said.contains(secret.substring(2))))
+        .filter(secret ->
+            report.findValuesAsText("continuation").stream()
+                .anyMatch(said -> said.contains(secret.substring(2))))
         .toList();
   }
 

@@ -97,13 +97,12 @@ class ScriptOutputsTest {
     return text.replace(directory.toString(), "~")
         .lines()
         .filter(line -> !line.isBlank() && !line.matches("The (steps were|simulation took).*"))
-        .map(
-            line ->
-                command
-                    + ": "
-                    + line.strip()
-                        .replaceAll("\\b[0-9a-f]{8,64}\\b|-?\\b\\d[\\d.,e:TZ-]*", "0")
-                        .replaceAll("\\s+", " "));
+        .map(line ->
+            command
+                + ": "
+                + line.strip()
+                    .replaceAll("\\b[0-9a-f]{8,64}\\b|-?\\b\\d[\\d.,e:TZ-]*", "0")
+                    .replaceAll("\\s+", " "));
   }
 
   private List<String> outputs() throws IOException {

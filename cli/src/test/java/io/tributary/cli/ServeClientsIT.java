@@ -40,15 +40,14 @@ class ServeClientsIT {
               "{'type':'object','properties':{'x':{'type':'integer'}},'required':['x']}",
               "{'$schema':'https://json-schema.org/draft/2020-12/schema','type':'object','properties':{'x':{'type':'integer','format':'int32'}},'required':['x'],'additionalProperties':false}",
               "{'type':'object','properties':{'x':{'type':'integer'}},'required':['x'],'additionalProperties':false}")
-          .flatMap(
-              schema ->
-                  Stream.of(
-                      "[{'type':'function','function':{'name':'f','description':'d','parameters':"
-                          + schema
-                          + "}}]",
-                      "[{'function':{'name':'f','description':'d','parameters':"
-                          + schema
-                          + ",'strict':false},'type':'function'}]"))
+          .flatMap(schema ->
+              Stream.of(
+                  "[{'type':'function','function':{'name':'f','description':'d','parameters':"
+                      + schema
+                      + "}}]",
+                  "[{'function':{'name':'f','description':'d','parameters':"
+                      + schema
+                      + ",'strict':false},'type':'function'}]"))
           .map(json -> json.replace('\'', '"'))
           .toList();
 
@@ -180,11 +179,10 @@ class ServeClientsIT {
     try (Stream<Path> jars =
         Files.walk(DIST.resolve("lib"))) { // those of tributary-predict suffice
       path =
-          jars.filter(
-                  jar ->
-                      jar.getFileName()
-                          .toString()
-                          .matches("(?!.*(nd4j|deeplearning|openblas|netty|logback)).*\\.jar"))
+          jars.filter(jar ->
+                  jar.getFileName()
+                      .toString()
+                      .matches("(?!.*(nd4j|deeplearning|openblas|netty|logback)).*\\.jar"))
               .map(Path::toString)
               .collect(
                   Collectors.joining(

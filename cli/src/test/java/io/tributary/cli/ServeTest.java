@@ -368,28 +368,26 @@ class ServeTest {
         for (int i = 0; i < 2_000; i++) {
           int asked = i % questions.size();
           int manner = i % 11;
-          requests.add(
-              () -> {
-                String question = questions.get(asked);
-                if (manner == 0) {
-                  try (Socket client =
-                      served.begin(
-                          "localhost", CHAT, asking(question, ENDLESS + ",'stream':true"))) {
-                    return client.getInputStream().read() == 'H';
-                  }
-                }
-                return expected
-                    .get(asked)
-                    .equals(
-                        manner % 2 == 0
-                            ? served
-                                .json(200, CHAT, asking(question, "'max_tokens':6"))
-                                .at("/choices/0/message/content")
-                                .asText()
-                            : joined(
-                                events(CHAT, asking(question, "'max_tokens':6,'stream':true")),
-                                "/choices/0/delta/content"));
-              });
+          requests.add(() -> {
+            String question = questions.get(asked);
+            if (manner == 0) {
+              try (Socket client =
+                  served.begin("localhost", CHAT, asking(question, ENDLESS + ",'stream':true"))) {
+                return client.getInputStream().read() == 'H';
+              }
+            }
+            return expected
+                .get(asked)
+                .equals(
+                    manner % 2 == 0
+                        ? served
+                            .json(200, CHAT, asking(question, "'max_tokens':6"))
+                            .at("/choices/0/message/content")
+                            .asText()
+                        : joined(
+                            events(CHAT, asking(question, "'max_tokens':6,'stream':true")),
+                            "/choices/0/delta/content"));
+          });
         }
         for (Future<Boolean> right : clients.invokeAll(requests)) {
           assertThat(right.get()).isTrue();

@@ -71,14 +71,14 @@ class SeveralDatasetsTest extends ExampleFederation {
     Files.writeString(
         directory.resolve("job.yaml"),
         """
-   name: %s
-   dataset: query
-   sites: [north]
-   rounds: 1
-   model: {preset: logistic-regression}
-   data: {features: [{name: x, range: [0, 4]}], label: {name: kind, classes: [a, b]}}
-   local: {learning-rate: 0.1, steps: 1}
-   """
+        name: %s
+        dataset: query
+        sites: [north]
+        rounds: 1
+        model: {preset: logistic-regression}
+        data: {features: [{name: x, range: [0, 4]}], label: {name: kind, classes: [a, b]}}
+        local: {learning-rate: 0.1, steps: 1}
+        """
             .formatted(job));
     train();
     return json("job show --config ~coordinator.yaml " + job)

@@ -90,13 +90,12 @@ final class SignedJob {
 
   private List<LogEntry.Folded> folded(int round) {
     return Stream.of("north", "south")
-        .map(
-            site ->
-                new LogEntry.Folded(
-                    pseudonym(site),
-                    digest(site + round),
-                    100,
-                    Optional.of(new Counted(100, site.equals("north") ? 1 : 0.5))))
+        .map(site ->
+            new LogEntry.Folded(
+                pseudonym(site),
+                digest(site + round),
+                100,
+                Optional.of(new Counted(100, site.equals("north") ? 1 : 0.5))))
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }

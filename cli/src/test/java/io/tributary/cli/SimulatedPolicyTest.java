@@ -48,14 +48,13 @@ class SimulatedPolicyTest {
     files.write(
         "sites/" + name + ".csv",
         IntStream.range(0, rows)
-            .mapToObj(
-                i ->
-                    "%s,%s,%s,%s\n"
-                        .formatted(
-                            100.0 * i / rows,
-                            i < 24 ? "w" + i % 4 : "main",
-                            i < 5 ? "y" : "n",
-                            i % perCase == 0 ? "y" : "n"))
+            .mapToObj(i ->
+                "%s,%s,%s,%s\n"
+                    .formatted(
+                        100.0 * i / rows,
+                        i < 24 ? "w" + i % 4 : "main",
+                        i < 5 ? "y" : "n",
+                        i % perCase == 0 ? "y" : "n"))
             .collect(Collectors.joining("", "age,ward,rare,ill\n", "")));
   }
 

@@ -23,11 +23,10 @@ public final class SmallClassPath implements BiFunction<Path, Object, String> {
         Pattern.compile("<exclusion><groupId>(.+?)</groupId><artifactId>(.+?)<")
             .matcher(Files.readString(Path.of("../packaging/predict/pom.xml")))
             .results()
-            .map(
-                each ->
-                    each.group(2).equals("*")
-                        ? "/" + each.group(1).replace('.', '/') + "/"
-                        : each.group(2).replace("tributary-", "") + "/target/")
+            .map(each ->
+                each.group(2).equals("*")
+                    ? "/" + each.group(1).replace('.', '/') + "/"
+                    : each.group(2).replace("tributary-", "") + "/target/")
             .toList();
     List<URL> kept = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {

@@ -156,9 +156,8 @@ class StatedKeysTest {
             typed.getBytes(StandardCharsets.UTF_8), ObjectNode.class, "the form");
     for (Template each : Template.all(2, null)) {
       each.fields().stream()
-          .filter(
-              field ->
-                  each.id().equals(template) && field.value() != null && !values.has(field.key()))
+          .filter(field ->
+              each.id().equals(template) && field.value() != null && !values.has(field.key()))
           .forEach(field -> values.put(field.key(), field.value()));
     }
     String onPage = Draft.ofForm(template, values, Set.of()).yaml();

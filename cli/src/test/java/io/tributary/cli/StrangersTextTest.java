@@ -33,12 +33,11 @@ class StrangersTextTest {
   /** All controls and format characters, and the ends of lines and paragraphs. */
   private static final String STRANGE =
       IntStream.rangeClosed(0, Character.MAX_CODE_POINT)
-          .filter(
-              c ->
-                  Character.getType(c) == Character.CONTROL
-                      || Character.getType(c) == Character.FORMAT
-                      || c == 0x2028
-                      || c == 0x2029)
+          .filter(c ->
+              Character.getType(c) == Character.CONTROL
+                  || Character.getType(c) == Character.FORMAT
+                  || c == 0x2028
+                  || c == 0x2029)
           .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
           .toString();
 

@@ -149,12 +149,11 @@ class SweepTest {
             "--vary sites=2,3", "only once",
             "--partitoin iid", "--partitoin",
             "--seeds 0", "--seeds is 0")
-        .forEach(
-            (words, said) -> {
-              Ran ran = sweep("--out ~/s " + words);
-              assertThat(ran.err()).as(words).contains(said).hasLineCount(1);
-              assertThat(ran.exitCode()).as(words).isEqualTo(2);
-            });
+        .forEach((words, said) -> {
+          Ran ran = sweep("--out ~/s " + words);
+          assertThat(ran.err()).as(words).contains(said).hasLineCount(1);
+          assertThat(ran.exitCode()).as(words).isEqualTo(2);
+        });
     assertThat(directory.resolve("s")).doesNotExist();
   }
 
@@ -223,12 +222,11 @@ class SweepTest {
             "partition is a command",
             "--partition, '@" + directory.resolve("words") + "'",
             "needs --network FILE or --trainer")
-        .forEach(
-            (words, said) -> {
-              Ran ran = reproduce(recipe.replace("--sites, 1", "--sites, 1, " + words));
-              assertThat(ran.err()).as(words).contains(said).hasLineCount(1);
-              assertThat(ran.exitCode()).as(words).isEqualTo(2);
-            });
+        .forEach((words, said) -> {
+          Ran ran = reproduce(recipe.replace("--sites, 1", "--sites, 1, " + words));
+          assertThat(ran.err()).as(words).contains(said).hasLineCount(1);
+          assertThat(ran.exitCode()).as(words).isEqualTo(2);
+        });
     assertThat(reproduce(recipe.replace("P,", "P, from: 'gopher://localhost/',")).err())
         .contains("must begin with https://");
 

@@ -33,9 +33,8 @@ class TableDraftTest {
         "t.csv",
         name
             + ",age,y"
-            + rows(
-                i ->
-                    cell.apply(i) + "," + (20 + i * 7 % 53) + "," + (i % 2 == 0 ? "well" : "ill")));
+            + rows(i ->
+                cell.apply(i) + "," + (20 + i * 7 % 53) + "," + (i % 2 == 0 ? "well" : "ill")));
     return here.run(0, "job new --from ~t.csv --label y");
   }
 
@@ -196,11 +195,10 @@ class TableDraftTest {
         "t.csv",
         IntStream.range(0, 9_000).mapToObj(c -> "g" + c + ",").collect(Collectors.joining())
             + "note,y"
-            + rows(
-                i ->
-                    random.ints(9_000, 0, 500).mapToObj(n -> n + ",").collect(Collectors.joining())
-                        + (i == 0 ? "=1+1," : "-3.5,")
-                        + i % 2));
+            + rows(i ->
+                random.ints(9_000, 0, 500).mapToObj(n -> n + ",").collect(Collectors.joining())
+                    + (i == 0 ? "=1+1," : "-3.5,")
+                    + i % 2));
     assertThat(here.run(0, "job new --from ~t.csv --label y --sites 1 --out ~job.yaml"))
         .containsPattern("from number [56]\\d{3} on are left out");
     here.run(0, "simulate --job ~job.yaml --data ~t.csv --sites 1 --out " + run.resolve("out"));

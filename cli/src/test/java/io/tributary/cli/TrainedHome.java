@@ -141,12 +141,11 @@ final class TrainedHome implements AutoCloseable {
         .fold(
             base,
             folded.entrySet().stream()
-                .map(
-                    part ->
-                        new FoldInput(
-                            uploads.source(part.getKey(), task),
-                            part.getValue().weight(),
-                            Digest.fromHex(part.getValue().updateDigest())))
+                .map(part ->
+                    new FoldInput(
+                        uploads.source(part.getKey(), task),
+                        part.getValue().weight(),
+                        Digest.fromHex(part.getValue().updateDigest())))
                 .toList())
         .join();
     ModelReference next =

@@ -89,11 +89,10 @@ class TrainedModelsTest extends ExampleFederation {
                 run(0, "model show --model " + atSite),
                 Files.readString(directory.resolve("report.md")),
                 page("final")))
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains(statement, "2 rounds, 2 sites")
-                    .doesNotContain("private: epsilon"));
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains(statement, "2 rounds, 2 sites")
+                .doesNotContain("private: epsilon"));
     assertThat(page("final")).contains("continues", "job patients", "logistic-regression");
     assertThat(directory.resolve("model.onnx"))
         .content(StandardCharsets.ISO_8859_1)
@@ -265,11 +264,8 @@ class TrainedModelsTest extends ExampleFederation {
     JobDetails job = coordinator.jobs().show("patients").get();
     RoundRecord best =
         job.status().history().stream()
-            .filter(
-                record ->
-                    record.round() > 0
-                        && record.heldOut() != null
-                        && record.heldOut().loss() != null)
+            .filter(record ->
+                record.round() > 0 && record.heldOut() != null && record.heldOut().loss() != null)
             .min(Comparator.comparing(record -> record.heldOut().loss()))
             .orElseThrow();
     assertThat(job.job().modelDigest()).isEqualTo(best.modelDigest());

@@ -164,12 +164,11 @@ class TrainersIT {
     String engine = "engine: {kind: pytorch, python: %s}%n".formatted(python("torch"));
     Map<String, byte[]> texts = new LinkedHashMap<>();
     RoleSites.split(SpokenPlays.read(), job.round().cohort())
-        .forEach(
-            (name, text) ->
-                texts.put(
-                    name,
-                    text.substring(0, Math.min(text.length(), mostLetters))
-                        .getBytes(StandardCharsets.UTF_8)));
+        .forEach((name, text) ->
+            texts.put(
+                name,
+                text.substring(0, Math.min(text.length(), mostLetters))
+                    .getBytes(StandardCharsets.UTF_8)));
     Launcher launcher = Launcher.of(Path.of(System.getProperty("tributary.dist")));
     double[] losses = new double[2];
     for (int mixed = 0; mixed < 2; mixed++) {

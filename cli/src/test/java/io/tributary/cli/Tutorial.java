@@ -60,13 +60,11 @@ trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
             .toList();
     return new Tutorial(
         Stream.of(phrases)
-            .map(
-                phrase ->
-                    blocks.stream()
-                        .filter(block -> block.contains(phrase))
-                        .findFirst()
-                        .orElseThrow(
-                            () -> new AssertionError(page + " has no block with " + phrase))));
+            .map(phrase ->
+                blocks.stream()
+                    .filter(block -> block.contains(phrase))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError(page + " has no block with " + phrase))));
   }
 
   /** Changes what a test cannot take as it stands, such as a port. The page must have it. */

@@ -246,10 +246,10 @@ class VisionTest {
       delimiter = '|',
       textBlock =
           """
-      context-length: 8 |                                  | brings its own size of images
-      head: {pooling: mean} |                              | model.head.pooling
-      | objective: token-classification,                   | it reads images
-      """)
+          context-length: 8 |                                  | brings its own size of images
+          head: {pooling: mean} |                              | model.head.pooling
+          | objective: token-classification,                   | it reads images
+          """)
   void keysOfTextsAreRefusedByName(String inModel, String inJob, String words) throws IOException {
     here.write(
         "job.yaml",
@@ -263,13 +263,13 @@ class VisionTest {
       delimiter = '|',
       textBlock =
           """
-      {"model_type": "whisper", "num_mel_bins": 80, "vocab_size": 9} | reads sound, and neither text nor images
-      {"model_type": "wav2vec2", "feat_extract_norm": "group"}       | reads sound
-      {"model_type": "videomae", "num_channels": 3, "num_frames": 8} | reads video
-      {"model_type": "detr", "num_channels": 3, "num_queries": 100}  | finds objects
-      {"architecture": "resnet18", "pretrained_cfg": {}}             | timm
-      {"model_type": "vit"}                                          | preprocessor_config.json
-      """)
+          {"model_type": "whisper", "num_mel_bins": 80, "vocab_size": 9} | reads sound, and neither text nor images
+          {"model_type": "wav2vec2", "feat_extract_norm": "group"}       | reads sound
+          {"model_type": "videomae", "num_channels": 3, "num_frames": 8} | reads video
+          {"model_type": "detr", "num_channels": 3, "num_queries": 100}  | finds objects
+          {"architecture": "resnet18", "pretrained_cfg": {}}             | timm
+          {"model_type": "vit"}                                          | preprocessor_config.json
+          """)
   void aModelIsRefusedByItsConfigurationAlone(String config, String words) throws IOException {
     here.write("model/config.json", config);
     assertThatThrownBy(() -> TorchImport.requireSupported(directory.resolve("model")))

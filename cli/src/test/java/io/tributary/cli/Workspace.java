@@ -23,12 +23,11 @@ record Workspace(Path directory) {
   /** Rows of a text and its label, good and bad in turn, each in this format. */
   static String reviews(String topic, int count, String format) {
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                String.format(
-                    format,
-                    "the " + topic + " number " + i + " was " + (i % 2 == 0 ? "fine" : "poor"),
-                    i % 2 == 0 ? "good" : "bad"))
+        .mapToObj(i ->
+            String.format(
+                format,
+                "the " + topic + " number " + i + " was " + (i % 2 == 0 ? "fine" : "poor"),
+                i % 2 == 0 ? "good" : "bad"))
         .collect(Collectors.joining("\n", "", "\n"));
   }
 

@@ -71,16 +71,14 @@ public record AnalysisExplanation(
         PolicyChecks.objectionToModel(site.policy(), job)
             .or(() -> Optional.ofNullable(columns.check().refusal()))
             .map(Stream::of)
-            .orElseGet(
-                () ->
-                    SiteAnalysis.open(job, site.policy(), columns).verdicts().stream()
-                        .filter(verdict -> !verdict.holds())
-                        .map(Verdict::sentence));
+            .orElseGet(() ->
+                SiteAnalysis.open(job, site.policy(), columns).verdicts().stream()
+                    .filter(verdict -> !verdict.holds())
+                    .map(Verdict::sentence));
     return Stream.concat(
             columns.problems().stream(),
-            refusals.map(
-                why ->
-                    new DataProblem(DataProblem.Severity.REFUSED, site.data().path(), null, why)))
+            refusals.map(why ->
+                new DataProblem(DataProblem.Severity.REFUSED, site.data().path(), null, why)))
         .sorted(Comparator.comparing(DataProblem::severity).reversed())
         .toList();
   }

@@ -211,10 +211,9 @@ public final class ClientAgent implements AutoCloseable {
               config.admin() == null ? 0 : config.admin().port(),
               Optional.ofNullable(config.admin())
                   .map(SiteConfig.Admin::https)
-                  .map(
-                      https ->
-                          PageCertificate.load(
-                              https, config.tls().requirePostQuantum(), options.clock())),
+                  .map(https ->
+                      PageCertificate.load(
+                          https, config.tls().requirePostQuantum(), options.clock())),
               Optional.ofNullable(config.admin()).map(SiteConfig.Admin::signOn),
               page(config));
     } catch (IOException e) {
@@ -356,12 +355,11 @@ public final class ClientAgent implements AutoCloseable {
             homeId,
             new AuditedWire(audit, site, true, listener));
     var unusedNote =
-        dialing.whenComplete(
-            (connection, failure) -> {
-              if (failure instanceof WireConnectException && audit.isDue(failure.getMessage())) {
-                audit.note("site " + site, "not-connected", "reason", failure.getMessage());
-              }
-            });
+        dialing.whenComplete((connection, failure) -> {
+          if (failure instanceof WireConnectException && audit.isDue(failure.getMessage())) {
+            audit.note("site " + site, "not-connected", "reason", failure.getMessage());
+          }
+        });
     var unused =
         dialing.thenAcceptAsync(
             connection -> certificate.connected(connection.peer()), agentThread);

@@ -231,13 +231,12 @@ public final class ClientCore {
 
   /** Connects and goes on until {@link #ending} is complete. Once. */
   public void start() {
-    execute(
-        () -> {
-          tasks.masks.ifPresent(SiteMasks::sweep);
-          reconsiderFromNowOn();
-          checkWaitsFromNowOn();
-          connect();
-        });
+    execute(() -> {
+      tasks.masks.ifPresent(SiteMasks::sweep);
+      reconsiderFromNowOn();
+      checkWaitsFromNowOn();
+      connect();
+    });
   }
 
   /**
@@ -384,12 +383,11 @@ public final class ClientCore {
     link = attempt;
     attempt.dialing = ports.connector().dial(attempt);
     var unused =
-        attempt.dialing.whenComplete(
-            (connection, failure) -> {
-              if (failure != null) {
-                execute(() -> failedToConnect(attempt, failure));
-              }
-            });
+        attempt.dialing.whenComplete((connection, failure) -> {
+          if (failure != null) {
+            execute(() -> failedToConnect(attempt, failure));
+          }
+        });
   }
 
   private void failedToConnect(Link attempt, Throwable failure) {
@@ -460,12 +458,11 @@ public final class ClientCore {
     }
     tasks
         .refusalByBudget()
-        .ifPresent(
-            why ->
-                end(
-                    new AgentEnding(
-                        AgentEnding.Kind.REFUSED,
-                        "site " + setup.site() + " refuses the job: " + why)));
+        .ifPresent(why ->
+            end(
+                new AgentEnding(
+                    AgentEnding.Kind.REFUSED,
+                    "site " + setup.site() + " refuses the job: " + why)));
   }
 
   private void checkWaits() {
@@ -602,22 +599,21 @@ public final class ClientCore {
 
     @Override
     public void opened(WireConnection opened) {
-      execute(
-          () -> {
-            connection = opened;
-            if (link != this) {
-              close("the site stops");
-              return;
-            }
-            everOpened = true;
-            evidence = null;
-            backoff.opened();
-            LOG.info("site={} connected", setup.site());
-            tasks.connected(opened);
-            catalogue.connected();
-            finished.ifPresent(FinishedModels::connected);
-            log.ifPresent(each -> each.opened(opened));
-          });
+      execute(() -> {
+        connection = opened;
+        if (link != this) {
+          close("the site stops");
+          return;
+        }
+        everOpened = true;
+        evidence = null;
+        backoff.opened();
+        LOG.info("site={} connected", setup.site());
+        tasks.connected(opened);
+        catalogue.connected();
+        finished.ifPresent(FinishedModels::connected);
+        log.ifPresent(each -> each.opened(opened));
+      });
     }
 
     @Override
@@ -628,19 +624,18 @@ public final class ClientCore {
       if (pendingMessages.incrementAndGet() >= most) {
         from.pauseReading();
       }
-      execute(
-          () -> {
-            try {
-              handle(message);
-            } catch (ProtocolException e) {
-              LOG.warn("coordinator broke the protocol: {}", e.getMessage());
-              tasks.hangUp(e.code(), e.getMessage());
-            } finally {
-              if (pendingMessages.decrementAndGet() == most - 1) {
-                from.resumeReading();
-              }
-            }
-          });
+      execute(() -> {
+        try {
+          handle(message);
+        } catch (ProtocolException e) {
+          LOG.warn("coordinator broke the protocol: {}", e.getMessage());
+          tasks.hangUp(e.code(), e.getMessage());
+        } finally {
+          if (pendingMessages.decrementAndGet() == most - 1) {
+            from.resumeReading();
+          }
+        }
+      });
     }
 
     private void handle(Envelope message) {
@@ -705,19 +700,18 @@ public final class ClientCore {
     @Override
     public void closed(WireConnection closed, String reason) {
       gone.complete(null);
-      execute(
-          () -> {
-            if (link != this || ended) {
-              return;
-            }
-            link = null;
-            tasks.disconnected();
-            if (lastWord == null) {
-              retry(reason);
-            } else {
-              end(lastWord);
-            }
-          });
+      execute(() -> {
+        if (link != this || ended) {
+          return;
+        }
+        link = null;
+        tasks.disconnected();
+        if (lastWord == null) {
+          retry(reason);
+        } else {
+          end(lastWord);
+        }
+      });
     }
 
     /** Whether log entries or receipts that were asked for are still to come. */

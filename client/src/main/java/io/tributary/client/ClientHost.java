@@ -112,12 +112,11 @@ public final class ClientHost implements AutoCloseable {
       var unused =
           agent
               .ending()
-              .thenAccept(
-                  ending -> {
-                    if (ending.kind().exitCode() != 0 && agents.size() > 1) {
-                      LOG.error("site={} has ended: {}", agent.site(), ending.message());
-                    }
-                  });
+              .thenAccept(ending -> {
+                if (ending.kind().exitCode() != 0 && agents.size() > 1) {
+                  LOG.error("site={} has ended: {}", agent.site(), ending.message());
+                }
+              });
     }
     agents.forEach(ClientAgent::start);
     List<AgentEnding> how = agents.stream().map(agent -> agent.ending().join()).toList();

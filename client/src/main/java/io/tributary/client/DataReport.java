@@ -193,10 +193,8 @@ public record DataReport(
 
   private static List<Label> labels(DataReading reading) {
     return reading.ownLabels().entrySet().stream()
-        .map(
-            label ->
-                new Label(
-                    label.getKey(), reading.source().labelFor(label.getKey()), label.getValue()))
+        .map(label ->
+            new Label(label.getKey(), reading.source().labelFor(label.getKey()), label.getValue()))
         .toList();
   }
 
@@ -322,14 +320,13 @@ public record DataReport(
     layouts.stream()
         .collect(
             Collectors.groupingBy(FileLayout::description, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (how, alike) ->
-                line(
-                    out,
-                    "  %s%s: %s",
-                    Path.of(alike.get(0).file()).getFileName(),
-                    alike.size() == 1 ? "" : " and " + (alike.size() - 1) + " more",
-                    how));
+        .forEach((how, alike) ->
+            line(
+                out,
+                "  %s%s: %s",
+                Path.of(alike.get(0).file()).getFileName(),
+                alike.size() == 1 ? "" : " and " + (alike.size() - 1) + " more",
+                how));
   }
 
   static void line(StringBuilder out, String format, Object... values) {

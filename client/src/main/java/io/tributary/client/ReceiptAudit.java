@@ -178,9 +178,8 @@ public final class ReceiptAudit {
             home,
             new FormerRuns(home.log()).verifier(run, verifier),
             List.copyOf(valid.values()));
-    valid.forEach(
-        (entry, receipt) ->
-            findings.add(audited(entry, receipt, isSecond(entry, valid.keySet()), audit)));
+    valid.forEach((entry, receipt) ->
+        findings.add(audited(entry, receipt, isSecond(entry, valid.keySet()), audit)));
     findings.sort(Comparator.comparing(Finding::round));
     return findings;
   }
@@ -338,16 +337,14 @@ public final class ReceiptAudit {
     private boolean isCountedAgain(Receipt receipt, LogEntry entry) {
       boolean there =
           entry.folded().stream()
-              .anyMatch(
-                  folded ->
-                      folded.pseudonym().equals(receipt.pseudonym())
-                          && folded.updateDigest().equals(receipt.updateDigest()));
+              .anyMatch(folded ->
+                  folded.pseudonym().equals(receipt.pseudonym())
+                      && folded.updateDigest().equals(receipt.updateDigest()));
       return there
           && receipts.stream()
-              .noneMatch(
-                  other ->
-                      other.task().round() == entry.sequence()
-                          && other.updateDigest().equals(receipt.updateDigest()));
+              .noneMatch(other ->
+                  other.task().round() == entry.sequence()
+                      && other.updateDigest().equals(receipt.updateDigest()));
     }
 
     private static Optional<String> objection(Receipt receipt, LogEntry entry) {
@@ -371,10 +368,9 @@ public final class ReceiptAudit {
       }
       return entry.dropped().stream()
           .filter(dropped -> dropped.pseudonym().equals(receipt.pseudonym()))
-          .map(
-              dropped ->
-                  "the log says %s (%s), although a receipt promises that it counts"
-                      .formatted(dropped.state(), dropped.reason()))
+          .map(dropped ->
+              "the log says %s (%s), although a receipt promises that it counts"
+                  .formatted(dropped.state(), dropped.reason()))
           .findFirst()
           .or(() -> Optional.of("a model was published for its round without it"));
     }

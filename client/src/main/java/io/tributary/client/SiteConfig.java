@@ -147,25 +147,23 @@ public record SiteConfig(
     public Object meant(Object read, JsonNode stated) {
       SiteConfig site = (SiteConfig) read;
       Map<String, Dataset> datasets = new TreeMap<>(site.datasets());
-      datasets.replaceAll(
-          (name, dataset) -> {
-            if (dataset.policy() == null) {
-              return dataset;
-            }
-            Map<String, Object> keys = statedKeys(site.policy(), stated);
-            keys.putAll(statedKeys(dataset.policy(), stated.path("datasets").path(name)));
-            return Kinds.with(dataset, "policy", Kinds.create(SitePolicy.class, keys));
-          });
+      datasets.replaceAll((name, dataset) -> {
+        if (dataset.policy() == null) {
+          return dataset;
+        }
+        Map<String, Object> keys = statedKeys(site.policy(), stated);
+        keys.putAll(statedKeys(dataset.policy(), stated.path("datasets").path(name)));
+        return Kinds.with(dataset, "policy", Kinds.create(SitePolicy.class, keys));
+      });
       return Kinds.with(site, "datasets", datasets);
     }
 
     private static Map<String, Object> statedKeys(SitePolicy policy, JsonNode owner) {
       Map<String, Object> keys = Kinds.parameters(policy);
       keys.keySet()
-          .removeIf(
-              key ->
-                  !owner.path("policy").hasNonNull(key)
-                      || "".equals(owner.path("policy").path(key).textValue()));
+          .removeIf(key ->
+              !owner.path("policy").hasNonNull(key)
+                  || "".equals(owner.path("policy").path(key).textValue()));
       return keys;
     }
   }
@@ -325,11 +323,10 @@ public record SiteConfig(
     }
     datasets = Collections.unmodifiableMap(named);
     if (Stream.concat(Stream.of(policy), named.values().stream().map(Dataset::policy))
-        .anyMatch(
-            each ->
-                each != null
-                    && Boolean.TRUE.equals(each.sharedNoise())
-                    && each.trustedSites() == null)) {
+        .anyMatch(each ->
+            each != null
+                && Boolean.TRUE.equals(each.sharedNoise())
+                && each.trustedSites() == null)) {
       throw new IllegalArgumentException(
           "policy.shared-noise needs policy.trusted-sites: list the sites whose noise this site may rely on");
     }
@@ -385,11 +382,10 @@ public record SiteConfig(
       policies.add(policy);
       sources.put(DatasetNames.DEFAULT, data);
     }
-    datasets.forEach(
-        (name, dataset) -> {
-          policies.add(Objects.requireNonNullElse(dataset.policy(), policy));
-          sources.put(name, dataset.data());
-        });
+    datasets.forEach((name, dataset) -> {
+      policies.add(Objects.requireNonNullElse(dataset.policy(), policy));
+      sources.put(name, dataset.data());
+    });
     policies.stream().filter(each -> each.trustedSites() != null).forEach(TrustedSites::trusted);
     datasets.keySet().stream()
         .filter(name -> datasets.get(name).privacy() != null)

@@ -221,10 +221,8 @@ public final class SiteTrainers implements LocalTrainer {
     if (faults.size() == datasets.size()) {
       throw faults.get(0);
     }
-    faults.forEach(
-        fault ->
-            LOG.warn(
-                "jobs on one data set are declined until it can be used: {}", fault.getMessage()));
+    faults.forEach(fault ->
+        LOG.warn("jobs on one data set are declined until it can be used: {}", fault.getMessage()));
   }
 
   private OfDataset openDataset(SiteConfig view, String name, TrainingEngine engine) {
@@ -246,10 +244,9 @@ public final class SiteTrainers implements LocalTrainer {
         || config.trainers().stream()
             .anyMatch(rules -> rules.kind() != TrainerRules.Kind.PROCESS)) {
       TrainingEngine.missingLibrary()
-          .ifPresent(
-              why -> {
-                throw failed(why);
-              });
+          .ifPresent(why -> {
+            throw failed(why);
+          });
     }
     OfDataset dataset = new OfDataset();
     dataset.demandsPrivacy =

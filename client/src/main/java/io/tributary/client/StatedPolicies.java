@@ -15,15 +15,14 @@ final class StatedPolicies {
   static SiteConfig of(SiteConfig site, JsonNode file) {
     SitePolicy policy = PolicyChecks.asStated(site.policy(), file.path("policy"));
     Map<String, SiteConfig.Dataset> datasets = new TreeMap<>(site.datasets());
-    datasets.replaceAll(
-        (name, dataset) ->
-            dataset.policy() == null
-                ? dataset
-                : Kinds.with(
-                    dataset,
-                    "policy",
-                    PolicyChecks.asStated(
-                        dataset.policy(), file.path("datasets").path(name).path("policy"))));
+    datasets.replaceAll((name, dataset) ->
+        dataset.policy() == null
+            ? dataset
+            : Kinds.with(
+                dataset,
+                "policy",
+                PolicyChecks.asStated(
+                    dataset.policy(), file.path("datasets").path(name).path("policy"))));
     return Kinds.with(Kinds.with(site, "policy", policy), "datasets", datasets);
   }
 }

@@ -100,15 +100,14 @@ public record TableReport(
     if (site.data().image() != null && site.data().person() == null) {
       ImageColumns.of(site.data())
           .flatMap(ImageColumns::person)
-          .ifPresent(
-              column ->
-                  problems.add(
-                      new DataProblem(
-                          Severity.WARNING,
-                          site.data().path(),
-                          null,
-                          "the column %s seems to name patients: state data.person, or a patient's images may fall on both sides of the validation split, and DP-SGD protects only single images"
-                              .formatted(column))));
+          .ifPresent(column ->
+              problems.add(
+                  new DataProblem(
+                      Severity.WARNING,
+                      site.data().path(),
+                      null,
+                      "the column %s seems to name patients: state data.person, or a patient's images may fall on both sides of the validation split, and DP-SGD protects only single images"
+                          .formatted(column))));
     }
     if (job == null || job.asksStatistics()) {
       problems.addAll(table.decisions().withoutJob());
@@ -144,10 +143,8 @@ public record TableReport(
       DataFindings.coarseRows(job, data, site.policy().leastCell())
           .filter(rows -> rows.refusal().isEmpty())
           .flatMap(CoarseRows::summary)
-          .ifPresent(
-              summary ->
-                  problems.add(
-                      new DataProblem(Severity.WARNING, site.data().path(), null, summary)));
+          .ifPresent(summary ->
+              problems.add(new DataProblem(Severity.WARNING, site.data().path(), null, summary)));
       problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     }
     return new TableReport(

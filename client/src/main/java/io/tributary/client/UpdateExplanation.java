@@ -212,10 +212,9 @@ public record UpdateExplanation(
     SiteName name = identity.site();
     SiteDatasets.of(site)
         .objection(job, name)
-        .ifPresent(
-            why -> {
-              throw new TaskRefusedException(why);
-            });
+        .ifPresent(why -> {
+          throw new TaskRefusedException(why);
+        });
     if (job.analysis() != null) {
       return ofAnalysis(identity, config, trainer, job, limits);
     }
@@ -264,10 +263,9 @@ public record UpdateExplanation(
     SitePolicy policy = config.policy();
     ReleaseGate gate = new ReleaseGate(config.homePath());
     PolicyChecks.objectionToModel(policy, job)
-        .ifPresent(
-            why -> {
-              throw new TaskRefusedException(why);
-            });
+        .ifPresent(why -> {
+          throw new TaskRefusedException(why);
+        });
     SiteAnalysis<?> here = SiteAnalysis.open(job, policy, SiteAnalysis.read(job, trainer));
     Map<String, Object> parts =
         Kinds.parameters(
@@ -422,14 +420,13 @@ public record UpdateExplanation(
         refusal,
         job.updateLayout().trainableTensors().stream()
             .filter(any -> updates)
-            .map(
-                t ->
-                    new Tensor(
-                        t.name(),
-                        t.shape(),
-                        job.masksUpdates() || joint
-                            ? (long) t.size() * MaskFormat.VALUE_BYTES
-                            : Math.round(t.size() * bytesPerValue)))
+            .map(t ->
+                new Tensor(
+                    t.name(),
+                    t.shape(),
+                    job.masksUpdates() || joint
+                        ? (long) t.size() * MaskFormat.VALUE_BYTES
+                        : Math.round(t.size() * bytesPerValue)))
             .toList(),
         updates ? job.updateBytes() : 0,
         joint

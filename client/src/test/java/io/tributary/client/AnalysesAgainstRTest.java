@@ -128,18 +128,17 @@ class AnalysesAgainstRTest {
           at -> at.censored() + (at.time() == 3 ? at.atRisk() : 0);
       curve.points().stream()
           .filter(at -> at.events() + censored.applyAsLong(at) > 0)
-          .forEach(
-              at ->
-                  assertRow(
-                      points.next(),
-                      at.time(),
-                      at.atRisk() + (at.time() == 0 ? 0 : at.events() + at.censored()),
-                      at.events(),
-                      censored.applyAsLong(at),
-                      at.survival(),
-                      at.standardError(),
-                      at.lower(),
-                      at.upper()));
+          .forEach(at ->
+              assertRow(
+                  points.next(),
+                  at.time(),
+                  at.atRisk() + (at.time() == 0 ? 0 : at.events() + at.censored()),
+                  at.events(),
+                  censored.applyAsLong(at),
+                  at.survival(),
+                  at.standardError(),
+                  at.lower(),
+                  at.upper()));
     }
     assertThat(points.hasNext()).isFalse();
     assertNear(ours.logRank().statistic(), r.get("plain"), 1e-10);

@@ -171,11 +171,10 @@ class AnalysisRulesTest {
         "sites: [a] | round: {cohort: 3} | names of 3 sites"
       })
   void aJobThatDoesNotHoldTogetherIsRefused(String more, String rest, String why) {
-    assertThatThrownBy(
-            () ->
-                JobSpec.fromYaml(
-                    "{name: j, analysis: {%s, %s}, %s}"
-                        .formatted(LOGISTIC, Objects.toString(more, ""), rest)))
+    assertThatThrownBy(() ->
+            JobSpec.fromYaml(
+                "{name: j, analysis: {%s, %s}, %s}"
+                    .formatted(LOGISTIC, Objects.toString(more, ""), rest)))
         .hasMessageContaining(why);
   }
 

@@ -47,13 +47,9 @@ abstract class AskedSite {
     return Files.writeString(
         directory.resolve(file),
         IntStream.range(0, rows)
-            .mapToObj(
-                row ->
-                    String.format(
-                        Locale.ROOT,
-                        "%.4f,%s%n",
-                        9 * random.nextDouble(),
-                        row % 2 == 0 ? "a" : "b"))
+            .mapToObj(row ->
+                String.format(
+                    Locale.ROOT, "%.4f,%s%n", 9 * random.nextDouble(), row % 2 == 0 ? "a" : "b"))
             .collect(Collectors.joining("", "x,kind\n", "")));
   }
 
@@ -62,11 +58,11 @@ abstract class AskedSite {
         Files.writeString(
             directory.resolve("site.yaml"),
             """
-   coordinator: {host: 127.0.0.1, port: %d, proxy: none}
-   tls: {certificate: north.pem, key: north-key.pem, ca: ca.pem}
-   home: home
-   %s
-   """
+            coordinator: {host: 127.0.0.1, port: %d, proxy: none}
+            tls: {certificate: north.pem, key: north-key.pem, ca: ca.pem}
+            home: home
+            %s
+            """
                 .formatted(coordinator == null ? 1 : coordinator.port(), keys)));
   }
 
@@ -87,14 +83,14 @@ abstract class AskedSite {
   static JobSpec job(String name, String keys) {
     return JobSpec.fromYaml(
         """
-   name: %s
-   rounds: 3
-   model: {preset: logistic-regression}
-   data: {features: [{name: x, range: [0, 9]}], label: {name: kind, classes: [a, b]}, held-out-share: 0.2}
-   local: {learning-rate: 0.1, batch-size: 16, steps: 2}
-   round: {cohort: 1}
-   %s
-   """
+        name: %s
+        rounds: 3
+        model: {preset: logistic-regression}
+        data: {features: [{name: x, range: [0, 9]}], label: {name: kind, classes: [a, b]}, held-out-share: 0.2}
+        local: {learning-rate: 0.1, batch-size: 16, steps: 2}
+        round: {cohort: 1}
+        %s
+        """
             .formatted(name, keys));
   }
 

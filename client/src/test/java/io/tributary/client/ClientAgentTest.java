@@ -209,12 +209,11 @@ final class ClientAgentTest {
   @Test
   void goesOnAfterAnErrorOfItsOwnThread() throws Exception {
     AtomicBoolean full = new AtomicBoolean(true);
-    trainer.beforePlanning(
-        () -> {
-          if (full.getAndSet(false)) {
-            throw new OutOfMemoryError("heap");
-          }
-        });
+    trainer.beforePlanning(() -> {
+      if (full.getAndSet(false)) {
+        throw new OutOfMemoryError("heap");
+      }
+    });
     try (SiteUnderTest site = new SiteUnderTest(directory, trainer)) {
       FakeCoordinator.Peer first = site.coordinator().awaitSite();
       first.offer(FakeCoordinator.train(1, 1), job, model);
@@ -262,19 +261,18 @@ final class ClientAgentTest {
   void closesWithinItsBoundAlthoughItsThreadHangs() throws Exception {
     CountDownLatch planning = new CountDownLatch(1);
     CountDownLatch gate = new CountDownLatch(1);
-    trainer.beforePlanning(
-        () -> {
-          planning.countDown();
-          boolean open = false;
-          while (!open) {
-            try {
-              gate.await();
-              open = true;
-            } catch (InterruptedException e) {
-              // deaf
-            }
-          }
-        });
+    trainer.beforePlanning(() -> {
+      planning.countDown();
+      boolean open = false;
+      while (!open) {
+        try {
+          gate.await();
+          open = true;
+        } catch (InterruptedException e) {
+          // deaf
+        }
+      }
+    });
     SiteUnderTest site =
         new SiteUnderTest(
             directory,

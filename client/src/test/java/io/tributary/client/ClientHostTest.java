@@ -122,11 +122,10 @@ final class ClientHostTest {
     FakeTrainer held =
         new FakeTrainer()
             .held(gate)
-            .changing(
-                delta -> {
-                  threads.add(Thread.currentThread().getName());
-                  return delta;
-                });
+            .changing(delta -> {
+              threads.add(Thread.currentThread().getName());
+              return delta;
+            });
     try (FakeCoordinator coordinator = new FakeCoordinator(federation)) {
       ClientHost host =
           ClientHost.open(

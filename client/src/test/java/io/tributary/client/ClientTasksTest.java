@@ -181,11 +181,10 @@ final class ClientTasksTest {
 
   @Test
   void sendsNothingButARefusalWhenTrainingGivesNaN() throws Exception {
-    trainer.changing(
-        delta -> {
-          delta[100] = Float.NaN;
-          return delta;
-        });
+    trainer.changing(delta -> {
+      delta[100] = Float.NaN;
+      return delta;
+    });
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
 
     peer.give(FakeCoordinator.train(1, 1), job, model);
@@ -198,11 +197,10 @@ final class ClientTasksTest {
 
   @Test
   void sendsNothingButARefusalWhenAValueIsBeyondTheBound() throws Exception {
-    trainer.changing(
-        delta -> {
-          delta[3] = 8.5f;
-          return delta;
-        });
+    trainer.changing(delta -> {
+      delta[3] = 8.5f;
+      return delta;
+    });
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
 
     peer.give(FakeCoordinator.train(1, 1), job, model);
@@ -214,10 +212,9 @@ final class ClientTasksTest {
 
   @Test
   void tellsNothingOfAnErrorBeyondItsKind() throws Exception {
-    trainer.changing(
-        delta -> {
-          throw new IllegalStateException("patient 4711 in /secret/path");
-        });
+    trainer.changing(delta -> {
+      throw new IllegalStateException("patient 4711 in /secret/path");
+    });
     FakeCoordinator.Peer peer = site.coordinator().awaitSite();
 
     peer.give(FakeCoordinator.train(1, 1), job, model);

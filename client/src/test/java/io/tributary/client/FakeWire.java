@@ -34,22 +34,20 @@ final class FakeWire implements WireConnection {
 
   /** To the site. */
   void deliver(Envelope message) {
-    network.execute(
-        () -> {
-          if (open) {
-            site.control(this, message);
-          }
-        });
+    network.execute(() -> {
+      if (open) {
+        site.control(this, message);
+      }
+    });
   }
 
   /** To the site. */
   void deliverChunk(TaskId task, int index, byte[] data) {
-    network.execute(
-        () -> {
-          if (open) {
-            site.chunk(this, task, index, Unpooled.wrappedBuffer(data));
-          }
-        });
+    network.execute(() -> {
+      if (open) {
+        site.chunk(this, task, index, Unpooled.wrappedBuffer(data));
+      }
+    });
   }
 
   /** Ends it for both sides; what is on its way is lost. */
@@ -68,12 +66,11 @@ final class FakeWire implements WireConnection {
 
   @Override
   public void send(Envelope message) {
-    network.execute(
-        () -> {
-          if (open) {
-            coordinator.received(this, message);
-          }
-        });
+    network.execute(() -> {
+      if (open) {
+        coordinator.received(this, message);
+      }
+    });
   }
 
   @Override
@@ -85,26 +82,25 @@ final class FakeWire implements WireConnection {
 
   private void sendNext(
       TaskId task, ChunkSource source, ChunkSet lacking, int from, CompletableFuture<Void> done) {
-    network.execute(
-        () -> {
-          int index = lacking.next(from);
-          if (!open) {
-            done.completeExceptionally(new IOException("the connection is closed"));
-          } else if (index < 0) {
-            done.complete(null);
-          } else if (!done.isDone()) {
-            ByteBuf chunk = Unpooled.buffer();
-            try {
-              source.read(index, chunk);
-            } catch (IOException e) {
-              done.completeExceptionally(new ChunkReadException(index, e));
-              return;
-            }
-            bytesSent += chunk.readableBytes();
-            coordinator.chunk(this, task, index, ByteBufUtil.getBytes(chunk));
-            sendNext(task, source, lacking, index + 1, done);
-          }
-        });
+    network.execute(() -> {
+      int index = lacking.next(from);
+      if (!open) {
+        done.completeExceptionally(new IOException("the connection is closed"));
+      } else if (index < 0) {
+        done.complete(null);
+      } else if (!done.isDone()) {
+        ByteBuf chunk = Unpooled.buffer();
+        try {
+          source.read(index, chunk);
+        } catch (IOException e) {
+          done.completeExceptionally(new ChunkReadException(index, e));
+          return;
+        }
+        bytesSent += chunk.readableBytes();
+        coordinator.chunk(this, task, index, ByteBufUtil.getBytes(chunk));
+        sendNext(task, source, lacking, index + 1, done);
+      }
+    });
   }
 
   @Override

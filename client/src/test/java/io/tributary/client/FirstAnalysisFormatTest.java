@@ -78,9 +78,8 @@ class FirstAnalysisFormatTest {
         time ->
             lines.stream()
                 .skip(1)
-                .filter(
-                    line ->
-                        time == 0 || Double.parseDouble(line.split(",", -1)[column]) > time + 1e-9)
+                .filter(line ->
+                    time == 0 || Double.parseDouble(line.split(",", -1)[column]) > time + 1e-9)
                 .count();
     SurvivalCurves.Curve curve =
         ((SurvivalCurves) state.result().orElseThrow().findings()).curves().get(0);

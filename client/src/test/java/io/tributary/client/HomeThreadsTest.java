@@ -27,11 +27,10 @@ final class HomeThreadsTest {
   private int opened(Integer stated) {
     AtomicReference<SiteConfig> given = new AtomicReference<>();
     AgentOptions options =
-        AgentOptions.with(
-            config -> {
-              given.set(config);
-              return new FakeTrainer();
-            });
+        AgentOptions.with(config -> {
+          given.set(config);
+          return new FakeTrainer();
+        });
     ClientAgent.open(Kinds.with(site, "training", new SiteTraining(null, stated)), options).close();
     return given.get().training().threads();
   }

@@ -78,14 +78,13 @@ final class IdleSiteTest {
 
     private static URL[] classPath() {
       return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-          .map(
-              entry -> {
-                try {
-                  return new File(entry).toURI().toURL();
-                } catch (MalformedURLException e) {
-                  throw new AssertionError(e);
-                }
-              })
+          .map(entry -> {
+            try {
+              return new File(entry).toURI().toURL();
+            } catch (MalformedURLException e) {
+              throw new AssertionError(e);
+            }
+          })
           .toArray(URL[]::new);
     }
 

@@ -50,14 +50,14 @@ final class NamedDatasetsTest extends AskedSite {
     SiteConfig site =
         read(
             """
-   data: {%s}
-   policy: {approval: steward, least-cell: 20, max-rounds: 5}
-   privacy: {epsilon: 3, delta: 1.0e-5}
-   datasets:
-     same: {policy: {max-rounds: 9, max-model-bytes: 1000, approval: null}, %1$s}
-     short: b.csv
-     scripted: {trainers: [{program: p, kind: process, command: [run]}]}
-   """
+            data: {%s}
+            policy: {approval: steward, least-cell: 20, max-rounds: 5}
+            privacy: {epsilon: 3, delta: 1.0e-5}
+            datasets:
+              same: {policy: {max-rounds: 9, max-model-bytes: 1000, approval: null}, %1$s}
+              short: b.csv
+              scripted: {trainers: [{program: p, kind: process, command: [run]}]}
+            """
                 .formatted(reading));
     assertThat(site.forDataset("same").data()).isEqualTo(site.data());
     assertThat(site.forDataset("same").policy())
@@ -292,11 +292,12 @@ final class NamedDatasetsTest extends AskedSite {
   void theCatalogueHasWhatMayBeListedAndFollowsTheFiles() throws Exception {
     start(
         """
-   data: small.csv
-   policy: {list-names: true}
-   datasets:
-     secret: {path: large.csv, policy: {list-names: false}}
-     narrow: {path: large.csv, columns: {age: x}, policy: {columns: [age, absent]}}""");
+        data: small.csv
+        policy: {list-names: true}
+        datasets:
+          secret: {path: large.csv, policy: {list-names: false}}
+          narrow: {path: large.csv, columns: {age: x}, policy: {columns: [age, absent]}}\
+        """);
     assertThat(catalogue().getDatasetsList())
         .map(each -> each.getName() + each.getColumnsList())
         .containsExactly("[x, kind]", "narrow[age]");

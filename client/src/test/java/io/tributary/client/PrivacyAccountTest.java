@@ -325,15 +325,14 @@ class PrivacyAccountTest {
   void deltaMustBeBelowOneRecordsShare() {
     JobSpec lax =
         Kinds.with(job, "privacy", new PrivacyRules(PrivacyRules.Protect.RECORD, 1.0, 1e-3));
-    assertThatThrownBy(
-            () ->
-                storage
-                    .account(SITE)
-                    .terms(
-                        lax,
-                        () ->
-                            new PrivateData(
-                                new Records(new long[1_000], false), List.of(), null, null)))
+    assertThatThrownBy(() ->
+            storage
+                .account(SITE)
+                .terms(
+                    lax,
+                    () ->
+                        new PrivateData(
+                            new Records(new long[1_000], false), List.of(), null, null)))
         .hasMessageContaining("below 1 / 1000");
   }
 

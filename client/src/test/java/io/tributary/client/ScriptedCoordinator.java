@@ -172,18 +172,17 @@ public final class ScriptedCoordinator {
     connections++;
     site = new FakeWire(this, listener, network);
     FakeWire accepted = site;
-    network.execute(
-        () -> {
-          if (site != accepted) {
-            return;
-          }
-          if (open != null) {
-            send(Envelope.newBuilder().setTaskOffer(open));
-          }
-          if (!log.isEmpty() && announcesLog) {
-            sendEntries(TestJobs.RUN, log.size() - 1, log.size());
-          }
-        });
+    network.execute(() -> {
+      if (site != accepted) {
+        return;
+      }
+      if (open != null) {
+        send(Envelope.newBuilder().setTaskOffer(open));
+      }
+      if (!log.isEmpty() && announcesLog) {
+        sendEntries(TestJobs.RUN, log.size() - 1, log.size());
+      }
+    });
     return site;
   }
 
@@ -304,12 +303,11 @@ public final class ScriptedCoordinator {
   }
 
   private void logRequested(LogRequest request) {
-    uploads.forEach(
-        (id, upload) -> {
-          if (givesReceiptsAgain && request.getReceiptRoundsList().contains(id.round())) {
-            accept(id, upload);
-          }
-        });
+    uploads.forEach((id, upload) -> {
+      if (givesReceiptsAgain && request.getReceiptRoundsList().contains(id.round())) {
+        accept(id, upload);
+      }
+    });
     int from = request.getFromSequence();
     if (from >= log.size()) {
       return; // as a coordinator does that has nothing to tell

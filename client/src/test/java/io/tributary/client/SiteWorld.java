@@ -160,14 +160,13 @@ public final class SiteWorld {
               this::schedule,
               listener -> {
                 CompletableFuture<WireConnection> dialed = new CompletableFuture<>();
-                network.add(
-                    () -> {
-                      if (site == this && !dialed.isDone()) {
-                        FakeWire wire = coordinator.accept(listener);
-                        listener.opened(wire);
-                        dialed.complete(wire);
-                      }
-                    });
+                network.add(() -> {
+                  if (site == this && !dialed.isDone()) {
+                    FakeWire wire = coordinator.accept(listener);
+                    listener.opened(wire);
+                    dialed.complete(wire);
+                  }
+                });
                 return dialed;
               },
               new Bench(),

@@ -30,14 +30,13 @@ public final class TestFederation {
   public TestFederation(Path directory) {
     this.directory = directory;
     this.root =
-        make(
-            () ->
-                dated(new CertificateBuilder())
-                    .subject("CN=test authority " + directory.getFileName())
-                    .setIsCertificateAuthority(true)
-                    .setPathLengthConstraint(OptionalInt.of(0))
-                    .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
-                    .buildSelfSigned());
+        make(() ->
+            dated(new CertificateBuilder())
+                .subject("CN=test authority " + directory.getFileName())
+                .setIsCertificateAuthority(true)
+                .setPathLengthConstraint(OptionalInt.of(0))
+                .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+                .buildSelfSigned());
   }
 
   public X509Certificate root() {
@@ -47,14 +46,13 @@ public final class TestFederation {
   /** Signs receipts and log entries under this authority's root. */
   public ReceiptSigner notary() {
     X509Bundle issued =
-        make(
-            () ->
-                dated(new CertificateBuilder())
-                    .algorithm(CertificateBuilder.Algorithm.ed25519)
-                    .subject("CN=receipts")
-                    .setKeyUsage(true, KeyUsage.digitalSignature)
-                    .addExtendedKeyUsage(CertificateRole.RECEIPTS.extendedKeyUsage())
-                    .buildIssuedBy(root));
+        make(() ->
+            dated(new CertificateBuilder())
+                .algorithm(CertificateBuilder.Algorithm.ed25519)
+                .subject("CN=receipts")
+                .setKeyUsage(true, KeyUsage.digitalSignature)
+                .addExtendedKeyUsage(CertificateRole.RECEIPTS.extendedKeyUsage())
+                .buildIssuedBy(root));
     return new Ed25519ReceiptSigner(
         new TlsMaterial(
             CertificateRole.RECEIPTS,
@@ -76,15 +74,14 @@ public final class TestFederation {
   /** The server side's TLS. */
   SslContext coordinator() {
     X509Bundle issued =
-        make(
-            () ->
-                dated(new CertificateBuilder())
-                    .subject("CN=coordinator")
-                    .setKeyUsage(true, KeyUsage.digitalSignature)
-                    .addExtendedKeyUsageServerAuth()
-                    .addSanDnsName("localhost")
-                    .addSanIpAddress("127.0.0.1")
-                    .buildIssuedBy(root));
+        make(() ->
+            dated(new CertificateBuilder())
+                .subject("CN=coordinator")
+                .setKeyUsage(true, KeyUsage.digitalSignature)
+                .addExtendedKeyUsageServerAuth()
+                .addSanDnsName("localhost")
+                .addSanIpAddress("127.0.0.1")
+                .buildIssuedBy(root));
     TlsMaterial material =
         TlsMaterial.load(
             CertificateRole.COORDINATOR,
@@ -113,14 +110,13 @@ public final class TestFederation {
   }
 
   private X509Bundle issueSite(String name) {
-    return make(
-        () ->
-            dated(new CertificateBuilder())
-                .subject("CN=" + name)
-                .setKeyUsage(true, KeyUsage.digitalSignature)
-                .addExtendedKeyUsageClientAuth()
-                .addSanUriName(URI.create("tributary://site/" + name))
-                .buildIssuedBy(root));
+    return make(() ->
+        dated(new CertificateBuilder())
+            .subject("CN=" + name)
+            .setKeyUsage(true, KeyUsage.digitalSignature)
+            .addExtendedKeyUsageClientAuth()
+            .addSanUriName(URI.create("tributary://site/" + name))
+            .buildIssuedBy(root));
   }
 
   private Path write(String name, String content) {

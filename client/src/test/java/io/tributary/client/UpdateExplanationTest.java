@@ -159,13 +159,12 @@ final class UpdateExplanationTest {
             WireLimits.DEFAULT);
 
     assertThat(explanation.text()).contains("Nothing: this site refuses the job");
-    assertThatThrownBy(
-            () ->
-                explain(
-                    SitePolicy.builder().maxModelBytes(100L).build(),
-                    new FakeTrainer(),
-                    TestJobs.job(),
-                    WireLimits.DEFAULT))
+    assertThatThrownBy(() ->
+            explain(
+                SitePolicy.builder().maxModelBytes(100L).build(),
+                new FakeTrainer(),
+                TestJobs.job(),
+                WireLimits.DEFAULT))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("policy.max-model-bytes is 100");
   }

@@ -191,11 +191,10 @@ public final class CoordinatorCore {
   void start(Membership.Mode mode, Supplier<Set<SiteName>> enrolled) {
     ports
         .owner()
-        .execute(
-            () -> {
-              membership.deploy(mode, enrolled);
-              jobs.start();
-            });
+        .execute(() -> {
+          membership.deploy(mode, enrolled);
+          jobs.start();
+        });
   }
 
   /** Hears one admitted connection of a site; a new one for each connection. */
@@ -266,11 +265,10 @@ public final class CoordinatorCore {
   public void suspend(String reason) {
     ports
         .owner()
-        .execute(
-            () -> {
-              connected.admitNoMore();
-              jobs.suspend(reason);
-            });
+        .execute(() -> {
+          connected.admitNoMore();
+          jobs.suspend(reason);
+        });
   }
 
   /** Gives up after a defect in a task of the owner's; nothing in the ledger changes. */

@@ -91,10 +91,9 @@ public final class CoordinatorProcess {
       CompletableFuture<Void> failure =
           server
               .failed()
-              .thenAccept(
-                  cause -> {
-                    throw cause;
-                  });
+              .thenAccept(cause -> {
+                throw cause;
+              });
       var unusedFirst = CompletableFuture.anyOf(done, failure, told).join();
       server.close(); // jobs that are not done are suspended
       return end.isDone() ? Optional.of(end.join()) : Optional.empty();

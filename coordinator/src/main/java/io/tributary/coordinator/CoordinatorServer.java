@@ -337,17 +337,16 @@ public final class CoordinatorServer implements AutoCloseable {
   private ExecutorService diskPool() {
     ExecutorService pool =
         Executors.newFixedThreadPool(DISK_THREADS, Daemons.named("coordinator-disk"));
-    parts.push(
-        () -> {
-          pool.shutdown(); // records and erasures that are under way are finished
-          if (!pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-            LOG.warn(
-                "disk work did not end within {} and is cut off",
-                Durations.ofMillis(STOP_TIMEOUT_MILLIS));
-            var unused = pool.shutdownNow(); // a fold, most likely: the next start repeats it
-            var unusedEnded = pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-          }
-        });
+    parts.push(() -> {
+      pool.shutdown(); // records and erasures that are under way are finished
+      if (!pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+        LOG.warn(
+            "disk work did not end within {} and is cut off",
+            Durations.ofMillis(STOP_TIMEOUT_MILLIS));
+        var unused = pool.shutdownNow(); // a fold, most likely: the next start repeats it
+        var unusedEnded = pool.awaitTermination(STOP_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    });
     return pool;
   }
 
@@ -402,10 +401,9 @@ public final class CoordinatorServer implements AutoCloseable {
    */
   public CompletableFuture<Void> idle() {
     return core.idle()
-        .exceptionally(
-            failure -> {
-              throw FatalErrors.explained(failure);
-            });
+        .exceptionally(failure -> {
+          throw FatalErrors.explained(failure);
+        });
   }
 
   /** Completes with what to tell the user when no job can go on; {@link #close} is to be called. */

@@ -117,28 +117,27 @@ public final class RestoreGuard {
       Successors.noteLateEvidence(home, lastRounds(caller.evidence()));
     }
     return lost(caller.evidence())
-        .map(
-            lost -> {
-              audit.note(
-                  "coordinator",
-                  "noticed-restore",
-                  "site",
-                  caller.site(),
-                  "run",
-                  lost.run(),
-                  "reason",
-                  "the ledger lacks " + lost.what());
-              try {
-                DurableFiles.createOwnerOnlyDirectories(evidenceFile.getParent());
-                DurableFiles.writeOwnerOnly(evidenceFile, caller.evidence().toByteArray());
-              } catch (IOException e) {
-                LOG.error(
-                    "{} cannot be written ({}): make room, check permissions",
-                    evidenceFile,
-                    OneLine.of(e));
-              }
-              return refusal("site " + caller.site(), lost);
-            });
+        .map(lost -> {
+          audit.note(
+              "coordinator",
+              "noticed-restore",
+              "site",
+              caller.site(),
+              "run",
+              lost.run(),
+              "reason",
+              "the ledger lacks " + lost.what());
+          try {
+            DurableFiles.createOwnerOnlyDirectories(evidenceFile.getParent());
+            DurableFiles.writeOwnerOnly(evidenceFile, caller.evidence().toByteArray());
+          } catch (IOException e) {
+            LOG.error(
+                "{} cannot be written ({}): make room, check permissions",
+                evidenceFile,
+                OneLine.of(e));
+          }
+          return refusal("site " + caller.site(), lost);
+        });
   }
 
   private static UserErrorException refusal(String holder, Shown lost) {
@@ -183,11 +182,10 @@ public final class RestoreGuard {
     return ledger
         .job(lacking.run())
         .map(job -> job.state() != JobState.STOPPED && job.state() != JobState.FAILED)
-        .orElseGet(
-            () ->
-                lacking.signedAt().isAfter(agreed)
-                    && ledger.jobs().stream()
-                        .anyMatch(job -> job.submittedAt().isBefore(lacking.signedAt())));
+        .orElseGet(() ->
+            lacking.signedAt().isAfter(agreed)
+                && ledger.jobs().stream()
+                    .anyMatch(job -> job.submittedAt().isBefore(lacking.signedAt())));
   }
 
   private Stream<Shown> entry(SignedStatement statement) {
@@ -279,9 +277,8 @@ public final class RestoreGuard {
     Shown lost = lost(kept()).orElseThrow(RestoreGuard::nothingToAccept);
     List<JobRow> unfinished =
         ledger.jobs(JobState.LIVE, Integer.MAX_VALUE).stream()
-            .filter(
-                job ->
-                    job.runId().equals(lost.run()) || job.submittedAt().isBefore(lost.signedAt()))
+            .filter(job ->
+                job.runId().equals(lost.run()) || job.submittedAt().isBefore(lost.signedAt()))
             // Its own run last: until that is stopped, a kill leaves the home blocked.
             .sorted(Comparator.comparing(job -> job.runId().equals(lost.run())))
             .toList();
@@ -303,15 +300,14 @@ public final class RestoreGuard {
           .filter(unfinished::contains)
           .forEach(job -> successors.put(job.name(), next.queue(job, now).orElse("")));
     }
-    unfinished.forEach(
-        job ->
-            ledger.setJobState(
-                job.runId(),
-                JobState.STOPPED,
-                "the coordinator was restored from a backup"
-                    + (successors.get(job.name()).isEmpty()
-                        ? ""
-                        : "; job " + successors.get(job.name()) + " takes its place")));
+    unfinished.forEach(job ->
+        ledger.setJobState(
+            job.runId(),
+            JobState.STOPPED,
+            "the coordinator was restored from a backup"
+                + (successors.get(job.name()).isEmpty()
+                    ? ""
+                    : "; job " + successors.get(job.name()) + " takes its place")));
     DurableFiles.writeOwnerOnly(
         acceptedFile,
         (now.isAfter(lost.signedAt()) ? now : lost.signedAt())

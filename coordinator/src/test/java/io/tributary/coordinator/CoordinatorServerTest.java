@@ -404,10 +404,9 @@ class CoordinatorServerTest {
             .home(directory.resolve("home").toString())
             .tls(CoordinatorConfig.TlsFiles.in(directory.resolve("nowhere").toString()))
             .build();
-    assertThatThrownBy(
-            () ->
-                CoordinatorServer.start(
-                    config, CoordinatorServer.StartOptions.DEFAULT, Clock.systemUTC()))
+    assertThatThrownBy(() ->
+            CoordinatorServer.start(
+                config, CoordinatorServer.StartOptions.DEFAULT, Clock.systemUTC()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("nowhere");
   }

@@ -187,15 +187,14 @@ class FlippedBitTest {
       }
       String head = ledger.head(run.runId()).orElseThrow().digest();
       content(home)
-          .forEach(
-              (name, bytes) -> {
-                if (name.contains(head)
-                    || name.endsWith(".state")
-                    || name.endsWith("/a.part")
-                    || name.endsWith("/b.part")) {
-                  blobs.put(name, bytes);
-                }
-              });
+          .forEach((name, bytes) -> {
+            if (name.contains(head)
+                || name.endsWith(".state")
+                || name.endsWith("/a.part")
+                || name.endsWith("/b.part")) {
+              blobs.put(name, bytes);
+            }
+          });
     }
     return new Accepted(rows, blobs);
   }

@@ -915,11 +915,10 @@ class LostSitesTest {
                 .map(each -> each.getJobNews().getJobJson().toStringUtf8())
                 .filter(json -> !json.isEmpty()))
         .isNotEmpty()
-        .allSatisfy(
-            json ->
-                assertThat(json)
-                    .contains(
-                        "\"deadline-millis\":600000,", "\"evaluation-deadline-millis\":14400000,"));
+        .allSatisfy(json ->
+            assertThat(json)
+                .contains(
+                    "\"deadline-millis\":600000,", "\"evaluation-deadline-millis\":14400000,"));
     assertThat(view("study").state()).isEqualTo("running");
     timer.advance(2_000);
     assertThat(view("study").state()).isEqualTo("failed");

@@ -101,11 +101,10 @@ class MuteSiteTest {
         .flatExtracting(RoundRecord::sites)
         .filteredOn(site -> site.site().equals("mute"))
         .hasSize(ROUNDS)
-        .allSatisfy(
-            site ->
-                assertThat(site.reason())
-                    .isEqualTo(
-                        "it was still expected to answer when the round stopped waiting for stalled sites, and 3 of 4 updates had arrived"));
+        .allSatisfy(site ->
+            assertThat(site.reason())
+                .isEqualTo(
+                    "it was still expected to answer when the round stopped waiting for stalled sites, and 3 of 4 updates had arrived"));
     return records;
   }
 

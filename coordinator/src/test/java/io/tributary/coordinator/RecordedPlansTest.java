@@ -75,11 +75,10 @@ class RecordedPlansTest {
         Membership.Mode mode =
             random.nextInt(4) == 0 ? Membership.Mode.ONE_JOB : Membership.Mode.SERVING;
         List<Manner> manners =
-            Stream.generate(
-                    () ->
-                        random.nextInt(3) == 0
-                            ? Manner.WILLING
-                            : List.of(Manner.values()).get(random.nextInt(Manner.values().length)))
+            Stream.generate(() ->
+                    random.nextInt(3) == 0
+                        ? Manner.WILLING
+                        : List.of(Manner.values()).get(random.nextInt(Manner.values().length)))
                 .limit(random.nextInt(2, 6))
                 .toList();
         ScriptedSites sites =

@@ -149,41 +149,39 @@ final class ScriptedSites {
     }
     var unused =
         core.admit(new Caller(name, ByteString.EMPTY, "here", capabilities))
-            .thenAccept(
-                listener -> {
-                  WireConnection connection =
-                      (WireConnection)
-                          Proxy.newProxyInstance(
-                              getClass().getClassLoader(),
-                              new Class<?>[] {WireConnection.class},
-                              (proxy, method, arguments) ->
-                                  switch (method.getName()) {
-                                    case "send" -> {
-                                      Envelope message = (Envelope) arguments[0];
-                                      if (message.hasCheckRequest() && manner != Manner.SILENT) {
-                                        listener.control(
-                                            (WireConnection) proxy,
-                                            answer(manner, message.getCheckRequest()));
-                                      }
-                                      yield null;
-                                    }
-                                    case "isOpen" -> true;
-                                    case "hashCode" -> System.identityHashCode(proxy);
-                                    case "bytesReceived", "bytesSent" -> 0L;
-                                    case "remoteAddress" ->
-                                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
-                                    default ->
-                                        method.isDefault()
-                                            ? InvocationHandler.invokeDefault(
-                                                proxy, method, arguments)
-                                            : null;
-                                  });
-                  listener.opened(connection);
-                  listener.control(connection, catalogue(manner));
-                  if (manner == Manner.LEFT) {
-                    listener.closed(connection, "gone");
-                  }
-                });
+            .thenAccept(listener -> {
+              WireConnection connection =
+                  (WireConnection)
+                      Proxy.newProxyInstance(
+                          getClass().getClassLoader(),
+                          new Class<?>[] {WireConnection.class},
+                          (proxy, method, arguments) ->
+                              switch (method.getName()) {
+                                case "send" -> {
+                                  Envelope message = (Envelope) arguments[0];
+                                  if (message.hasCheckRequest() && manner != Manner.SILENT) {
+                                    listener.control(
+                                        (WireConnection) proxy,
+                                        answer(manner, message.getCheckRequest()));
+                                  }
+                                  yield null;
+                                }
+                                case "isOpen" -> true;
+                                case "hashCode" -> System.identityHashCode(proxy);
+                                case "bytesReceived", "bytesSent" -> 0L;
+                                case "remoteAddress" ->
+                                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+                                default ->
+                                    method.isDefault()
+                                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                                        : null;
+                              });
+              listener.opened(connection);
+              listener.control(connection, catalogue(manner));
+              if (manner == Manner.LEFT) {
+                listener.closed(connection, "gone");
+              }
+            });
   }
 
   private static Envelope catalogue(Manner manner) {

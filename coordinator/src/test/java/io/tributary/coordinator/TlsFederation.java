@@ -154,13 +154,12 @@ final class TlsFederation {
       if (!over.get()) {
         var unused =
             dial()
-                .whenComplete(
-                    (connection, failure) -> {
-                      if (failure != null) {
-                        CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS)
-                            .execute(this::redial);
-                      }
-                    });
+                .whenComplete((connection, failure) -> {
+                  if (failure != null) {
+                    CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS)
+                        .execute(this::redial);
+                  }
+                });
       }
     }
 

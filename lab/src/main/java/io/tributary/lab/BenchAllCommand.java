@@ -188,11 +188,10 @@ final class BenchAllCommand extends Verb {
         variables.put("CONVERSATIONS", federation("conversations", conversations));
       }
       Process process = builder.start();
-      scratch.endFirst(
-          () -> {
-            ending = true;
-            end(process);
-          });
+      scratch.endFirst(() -> {
+        ending = true;
+        end(process);
+      });
       long limit = (long) Math.ceil(PATIENCE * run.seconds());
       if (!process.waitFor(limit, TimeUnit.SECONDS)) {
         end(process);

@@ -51,12 +51,11 @@ final class BenchAttentionCommand extends Benchmark {
     Usage.requireRange("--threads", threads, 1, 1024);
     Usage.requireRange("--repeats", repeats, 1, 10_000);
     Sizes sizes =
-        Usage.checked(
-            () -> {
-              AttentionRules rules = AttentionRules.MULTI_HEAD.tiled(tile);
-              return new Sizes(
-                  batch, heads, length, headWidth, window == null ? rules : rules.local(window));
-            });
+        Usage.checked(() -> {
+          AttentionRules rules = AttentionRules.MULTI_HEAD.tiled(tile);
+          return new Sizes(
+              batch, heads, length, headWidth, window == null ? rules : rules.local(window));
+        });
     Result result = AttentionBenchmark.run(sizes, threads, repeats);
     return print(
         result,

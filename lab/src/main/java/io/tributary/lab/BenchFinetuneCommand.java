@@ -216,17 +216,16 @@ final class BenchFinetuneCommand extends Benchmark {
     for (int count : threads) {
       steps
           .beside(python, count, ours, ofPeer, compiles)
-          .forEach(
-              (precision, both) -> {
-                results
-                    .withObjectProperty(precision.toString())
-                    .set(String.valueOf(count), Json.MAPPER.valueToTree(both));
-                peers.addAll(List.of(both.peer().name().split(", ", -1)));
-                notes.add(
-                    "torch.compile (%s, %s, threads %d): %s."
-                        .formatted(workload, ofPeer, count, both.compilation()));
-                show(workload, count, precision, both);
-              });
+          .forEach((precision, both) -> {
+            results
+                .withObjectProperty(precision.toString())
+                .set(String.valueOf(count), Json.MAPPER.valueToTree(both));
+            peers.addAll(List.of(both.peer().name().split(", ", -1)));
+            notes.add(
+                "torch.compile (%s, %s, threads %d): %s."
+                    .formatted(workload, ofPeer, count, both.compilation()));
+            show(workload, count, precision, both);
+          });
     }
   }
 

@@ -84,16 +84,15 @@ final class BenchPrivateCommand extends Benchmark {
       return print(
           Map.of("models", prices),
           out ->
-              prices.forEach(
-                  price ->
-                      out.printf(
-                          Locale.ROOT,
-                          "%-24s %,9d values: a private step takes %5.2f times the %,.0f"
-                              + " microseconds of a plain one%n",
-                          price.model(),
-                          price.values(),
-                          Median.of(price.ratios()),
-                          price.plainMicros())));
+              prices.forEach(price ->
+                  out.printf(
+                      Locale.ROOT,
+                      "%-24s %,9d values: a private step takes %5.2f times the %,.0f"
+                          + " microseconds of a plain one%n",
+                      price.model(),
+                      price.values(),
+                      Median.of(price.ratios()),
+                      price.plainMicros())));
     }
   }
 

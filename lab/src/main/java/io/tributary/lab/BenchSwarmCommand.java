@@ -115,10 +115,8 @@ final class BenchSwarmCommand extends Benchmark {
     Usage.requireRange("--warmup-rounds", warmup, 0, SwarmOptions.MAX_ROUNDS);
     long millis = millis("--limit-seconds", limitSeconds);
     SwarmOptions options =
-        Usage.checked(
-            () ->
-                new SwarmOptions(
-                    clients, parameters, warmup, rounds, aggregation(), server(), millis));
+        Usage.checked(() ->
+            new SwarmOptions(clients, parameters, warmup, rounds, aggregation(), server(), millis));
     SwarmResult result;
     try (ScratchDirectory scratch = ScratchDirectory.in(directory, "bench")) {
       result = SwarmBenchmark.run(options, scratch.path(), launcher(), out()::println);

@@ -86,17 +86,16 @@ final class BenchTableCommand extends Benchmark {
                 rows,
                 seconds,
                 result.peakResidentBytes() / 1e6);
-            rates.forEach(
-                rate ->
-                    out.printf(
-                        Locale.ROOT,
-                        "%-20s %-6s batch %2d: %,10.0f rows/s, %.2f times NumPy's (higher is"
-                            + " better)%n",
-                        rate.model(),
-                        rate.optimizer(),
-                        rate.batch(),
-                        rate.rowsPerSecond(),
-                        Median.of(rate.ratiosToNumpy())));
+            rates.forEach(rate ->
+                out.printf(
+                    Locale.ROOT,
+                    "%-20s %-6s batch %2d: %,10.0f rows/s, %.2f times NumPy's (higher is"
+                        + " better)%n",
+                    rate.model(),
+                    rate.optimizer(),
+                    rate.batch(),
+                    rate.rowsPerSecond(),
+                    Median.of(rate.ratiosToNumpy())));
           });
     }
   }

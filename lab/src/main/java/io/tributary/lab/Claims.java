@@ -22,12 +22,11 @@ record Claims(List<Section> sections) {
   record Run(String name, double seconds, String command, List<Claim> claims) {
     List<String> rows(Function<Claim, List<String>> figures) {
       return claims.stream()
-          .map(
-              claim ->
-                  Stream.of(List.of(claim.claim()), figures.apply(claim), List.of(name))
-                      .flatMap(List::stream)
-                      .map(cell -> cell.replace("|", "\\|"))
-                      .collect(Collectors.joining(" | ", "| ", " |")))
+          .map(claim ->
+              Stream.of(List.of(claim.claim()), figures.apply(claim), List.of(name))
+                  .flatMap(List::stream)
+                  .map(cell -> cell.replace("|", "\\|"))
+                  .collect(Collectors.joining(" | ", "| ", " |")))
           .toList();
     }
   }

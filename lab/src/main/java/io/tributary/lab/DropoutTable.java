@@ -27,21 +27,20 @@ final class DropoutTable {
             + " seeds) | lowest, highest | above no dropout |");
     lines.add("| ---: | ---: | ---: | ---: | ---: |");
     Double without = results.containsKey(0.0) ? mean(results.get(0.0)) : null;
-    results.forEach(
-        (dropout, runs) -> {
-          double mean = mean(runs);
-          lines.add(
-              String.format(
-                  Locale.ROOT,
-                  "| %.0f %% | %.1f of %d | %.3f | %.3f, %.3f | %s |",
-                  100 * dropout,
-                  runs.stream().mapToDouble(DropoutTable::updatesARound).average().orElseThrow(),
-                  runs.get(0).cohort(),
-                  mean,
-                  runs.stream().mapToDouble(DropoutTable::loss).min().orElseThrow(),
-                  runs.stream().mapToDouble(DropoutTable::loss).max().orElseThrow(),
-                  without == null ? "" : String.format(Locale.ROOT, "%+.3f", mean - without)));
-        });
+    results.forEach((dropout, runs) -> {
+      double mean = mean(runs);
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "| %.0f %% | %.1f of %d | %.3f | %.3f, %.3f | %s |",
+              100 * dropout,
+              runs.stream().mapToDouble(DropoutTable::updatesARound).average().orElseThrow(),
+              runs.get(0).cohort(),
+              mean,
+              runs.stream().mapToDouble(DropoutTable::loss).min().orElseThrow(),
+              runs.stream().mapToDouble(DropoutTable::loss).max().orElseThrow(),
+              without == null ? "" : String.format(Locale.ROOT, "%+.3f", mean - without)));
+    });
     return lines;
   }
 

@@ -40,9 +40,8 @@ class BuildersTest {
             .filter(type -> type.getEnclosingClass().filter(JavaClass::isRecord).isPresent())
             .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC))
             .<Class<?>>map(JavaClass::reflect)
-            .filter(
-                type ->
-                    type != Layout.Builder.class); // It collects tensors, and sets no components.
+            .filter(type ->
+                type != Layout.Builder.class); // It collects tensors, and sets no components.
   }
 
   @ParameterizedTest

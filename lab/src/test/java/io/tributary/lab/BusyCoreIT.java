@@ -32,12 +32,11 @@ class BusyCoreIT {
     List<Double> ratios = new ArrayList<>();
     AtomicBoolean done = new AtomicBoolean();
     Thread busy =
-        new Thread(
-            () -> {
-              while (!done.get()) {
-                Thread.onSpinWait();
-              }
-            });
+        new Thread(() -> {
+          while (!done.get()) {
+            Thread.onSpinWait();
+          }
+        });
     busy.start();
     try {
       for (int i = 0; i < PAIRS; i++) {

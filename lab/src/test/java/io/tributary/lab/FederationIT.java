@@ -273,11 +273,10 @@ class FederationIT {
 
   private static boolean isTraining(JobStatus status, String site) {
     return status.sites().stream()
-        .anyMatch(
-            each ->
-                each.site().equals(site)
-                    && each.state().equals("training")
-                    && each.done() != null
-                    && each.done() > 0);
+        .anyMatch(each ->
+            each.site().equals(site)
+                && each.state().equals("training")
+                && each.done() != null
+                && each.done() > 0);
   }
 }

@@ -317,13 +317,11 @@ class IngressIT {
     link.cutAt(List.of(1_500_000L));
     link.holdAt(4_000_000);
     CompletableFuture<String> submitted =
-        CompletableFuture.supplyAsync(
-            () ->
-                run(
-                    0,
-                    "job submit --job ~job.yaml"
-                        + REMOTE.replace(
-                            "URL", "https://localhost:" + link.port() + "/tributary")));
+        CompletableFuture.supplyAsync(() ->
+            run(
+                0,
+                "job submit --job ~job.yaml"
+                    + REMOTE.replace("URL", "https://localhost:" + link.port() + "/tributary")));
     await(() -> submitted.isDone() || link.upBytes() >= 4_000_000 - (16 << 10));
     assertThat(link.cuts()).isOne();
     assertThat(link.connections()).isEqualTo(2);

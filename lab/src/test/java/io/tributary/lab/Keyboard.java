@@ -35,9 +35,8 @@ record Keyboard(Browser browser) {
     List<Map<String, String>> strokes =
         keys.codePoints()
             .mapToObj(Character::toString)
-            .flatMap(
-                key ->
-                    Stream.of("keyDown", "keyUp").map(type -> Map.of("type", type, "value", key)))
+            .flatMap(key ->
+                Stream.of("keyDown", "keyUp").map(type -> Map.of("type", type, "value", key)))
             .toList();
     browser.post(
         "/actions",

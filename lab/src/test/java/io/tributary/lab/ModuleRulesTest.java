@@ -90,14 +90,13 @@ class ModuleRulesTest {
 
   @Test
   void everyModuleKnowsThoseBelowItAlone() {
-    SHIPPED.forEach(
-        (module, known) -> {
-          List<String> others = new ArrayList<>(SHIPPED.keySet());
-          others.removeAll(known);
-          others.remove(module);
-          others.add("lab");
-          forbid(module, others.stream().map(other -> ROOT + other + "..").toArray(String[]::new));
-        });
+    SHIPPED.forEach((module, known) -> {
+      List<String> others = new ArrayList<>(SHIPPED.keySet());
+      others.removeAll(known);
+      others.remove(module);
+      others.add("lab");
+      forbid(module, others.stream().map(other -> ROOT + other + "..").toArray(String[]::new));
+    });
   }
 
   @Test
@@ -210,17 +209,16 @@ class ModuleRulesTest {
                 .map(JavaClass::getPackageName)
                 .distinct())
         .isNotEmpty()
-        .allSatisfy(
-            room ->
-                assertThat(
-                        Path.of(
-                            "..",
-                            room.split("\\.", -1)[2],
-                            "src/main/java",
-                            room.replace('.', '/'),
-                            "package-info.java"))
-                    .content()
-                    .startsWith("/**"));
+        .allSatisfy(room ->
+            assertThat(
+                    Path.of(
+                        "..",
+                        room.split("\\.", -1)[2],
+                        "src/main/java",
+                        room.replace('.', '/'),
+                        "package-info.java"))
+                .content()
+                .startsWith("/**"));
   }
 
   @Test

@@ -82,14 +82,13 @@ class MutualImportsTest {
     Map<String, Set<String>> imports = new HashMap<>();
     sources.forEach((name, text) -> imports.put(name, namedIn(text)));
     Set<String> pairs = new TreeSet<>();
-    imports.forEach(
-        (name, others) -> {
-          for (String other : others) {
-            if (name.compareTo(other) < 0 && imports.getOrDefault(other, Set.of()).contains(name)) {
-              pairs.add(simple(name) + " and " + simple(other));
-            }
-          }
-        });
+    imports.forEach((name, others) -> {
+      for (String other : others) {
+        if (name.compareTo(other) < 0 && imports.getOrDefault(other, Set.of()).contains(name)) {
+          pairs.add(simple(name) + " and " + simple(other));
+        }
+      }
+    });
     return pairs;
   }
 

@@ -238,14 +238,13 @@ class PageIT {
                       "Sites",
                       List.of("site", "state", "last seen", "progress", "why"),
                       IntStream.range(0, 1_000)
-                          .mapToObj(
-                              i ->
-                                  Sheet.row(
-                                      "site-" + i,
-                                      "training",
-                                      Sheet.Cell.of("just now", Sheet.Look.GOOD),
-                                      Sheet.Cell.progress((since + i) % 1_000, 1_000),
-                                      null))
+                          .mapToObj(i ->
+                              Sheet.row(
+                                  "site-" + i,
+                                  "training",
+                                  Sheet.Cell.of("just now", Sheet.Look.GOOD),
+                                  Sheet.Cell.progress((since + i) % 1_000, 1_000),
+                                  null))
                           .toList())));
         };
     try (Browser browser = new Browser();

@@ -82,12 +82,11 @@ final class PasswordProxy implements AutoCloseable {
   }
 
   private static void copy(Map<String, List<String>> headers, BiConsumer<String, String> to) {
-    headers.forEach(
-        (name, values) -> {
-          if (!OF_ONE_HOP.contains(name.toLowerCase(Locale.ROOT))) {
-            to.accept(name, values.get(0));
-          }
-        });
+    headers.forEach((name, values) -> {
+      if (!OF_ONE_HOP.contains(name.toLowerCase(Locale.ROOT))) {
+        to.accept(name, values.get(0));
+      }
+    });
   }
 
   @Override

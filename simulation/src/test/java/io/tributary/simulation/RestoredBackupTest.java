@@ -77,12 +77,12 @@ class RestoredBackupTest {
         Files.writeString(
             directory.resolve("north.yaml"),
             """
-        coordinator: {host: 127.0.0.1, port: %s}
-        home: north
-        data: north.csv
-        tls: {certificate: pki/sites/north/site.pem, key: pki/sites/north/site-key.pem, ca: pki/ca.pem}
-        %s
-        """
+            coordinator: {host: 127.0.0.1, port: %s}
+            home: north
+            data: north.csv
+            tls: {certificate: pki/sites/north/site.pem, key: pki/sites/north/site-key.pem, ca: pki/ca.pem}
+            %s
+            """
                 .formatted(port, budget)));
   }
 

@@ -30,10 +30,9 @@ public record GpuCard(
   /** Whether DL4J has kernels for it: a card runs those of its major version, up to its own. */
   private boolean fitsDl4j() {
     return capability.stream()
-        .anyMatch(
-            own ->
-                DL4J_KERNELS.stream()
-                    .anyMatch(built -> built.major == own.major && built.minor <= own.minor));
+        .anyMatch(own ->
+            DL4J_KERNELS.stream()
+                .anyMatch(built -> built.major == own.major && built.minor <= own.minor));
   }
 
   /** Whether DL4J is known to have no kernels for it. Only a trial shows that it works. */

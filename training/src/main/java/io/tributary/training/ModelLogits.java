@@ -44,15 +44,14 @@ public final class ModelLogits implements AutoCloseable {
     LanguageModelEngine engine =
         engines.computeIfAbsent(anySize ? 1 : size, any -> ModelEngines.open(config, size, false));
     try (var packer = BatchPacker.ofLogits(config, engine, size, weights)) {
-      examples.accept(
-          (fill, callback) -> {
-            TokenBatch one = TokenBatch.of(config, 1);
-            fill.accept(one);
-            if (!config.head().perToken()) {
-              one.setLabel(0, 0);
-            }
-            packer.add(one, callback);
-          });
+      examples.accept((fill, callback) -> {
+        TokenBatch one = TokenBatch.of(config, 1);
+        fill.accept(one);
+        if (!config.head().perToken()) {
+          one.setLabel(0, 0);
+        }
+        packer.add(one, callback);
+      });
       packer.finish();
     }
   }

@@ -234,12 +234,11 @@ public final class TrainingEngine implements AutoCloseable {
     Optional<LastLayer> solved =
         Optional.ofNullable(local.head()).flatMap(any -> LastLayer.of(config));
     Optional<OwnClasses> classes =
-        solved.map(
-            any ->
-                OWN_CLASSES.get(
-                    data.whole(),
-                    config,
-                    () -> new OwnClasses(config, data.whole().training(batchSeed, 0))));
+        solved.map(any ->
+            OWN_CLASSES.get(
+                data.whole(),
+                config,
+                () -> new OwnClasses(config, data.whole().training(batchSeed, 0))));
     // In a masked sum, zeros would count towards the quorum and hide nobody.
     if (classes.filter(OwnClasses::isOnlyOne).isPresent() && job != null && !job.masksUpdates()) {
       return new TrainingResult(base.clone(), data.trainingCount(), 0, Double.NaN);

@@ -88,13 +88,11 @@ class ClassWeightsTest {
     if (kind.equals("PYTORCH")) {
       assumeTrue(PYTHON != null, "TRIBUTARY_TEST_TRANSFORMERS names no Python with transformers");
       System.setProperty("tributary.python", PYTHON);
-      engine.computeWith(
-          (model, size, trains) ->
-              new TorchEngine(LocalTorch.runtime(), (TransformerConfig) model, trains));
+      engine.computeWith((model, size, trains) ->
+          new TorchEngine(LocalTorch.runtime(), (TransformerConfig) model, trains));
     } else {
-      engine.computeWith(
-          (model, size, trains) ->
-              ModelEngines.dl4j(model, size, trains, Precision.FLOAT32, BackendKind.valueOf(kind)));
+      engine.computeWith((model, size, trains) ->
+          ModelEngines.dl4j(model, size, trains, Precision.FLOAT32, BackendKind.valueOf(kind)));
     }
     return engine;
   }

@@ -175,11 +175,10 @@ class TrainingEngineTest {
           new NextTokenExamples(TextTokens.ofBytes(TinyModel.text(bytes)), 6, 0.1, 1);
       AtomicInteger sequences = new AtomicInteger();
       try (TrainingEngine counted = new TrainingEngine().use(CONFIG)) {
-        counted.computeWith(
-            (config, batchSize, forTraining) -> {
-              opened.add(batchSize);
-              return new CountingEngine(CONFIG, batchSize, sequences);
-            });
+        counted.computeWith((config, batchSize, forTraining) -> {
+          opened.add(batchSize);
+          return new CountingEngine(CONFIG, batchSize, sequences);
+        });
         assertThat(counted.evaluate(parameters, some, done -> {}, () -> {}).targetCount())
             .isEqualTo(some.heldOutTargets());
       }
@@ -187,11 +186,10 @@ class TrainingEngineTest {
     }
     assertThat(computed).containsEntry(1, 1).containsEntry(16, 16);
     assertThat(computed).hasSizeGreaterThan(10);
-    computed.forEach(
-        (examples, sequences) ->
-            assertThat(sequences)
-                .as("%d examples", examples)
-                .isBetween(examples, Math.max(examples + 3, examples * 13 / 10)));
+    computed.forEach((examples, sequences) ->
+        assertThat(sequences)
+            .as("%d examples", examples)
+            .isBetween(examples, Math.max(examples + 3, examples * 13 / 10)));
     assertThat(new TreeSet<>(opened)).containsExactly(1, 4, 16);
   }
 
@@ -231,20 +229,19 @@ class TrainingEngineTest {
     LocalTraining local = LocalTraining.ofSteps(0.01, 4, 1000);
     List<Integer> steps = new ArrayList<>();
     float[] base = TinyModel.weights(CONFIG, 1);
-    assertThatThrownBy(
-            () ->
-                engine.train(
-                    base,
-                    data,
-                    local,
-                    0.01,
-                    1,
-                    (step, total, loss) -> steps.add(step),
-                    () -> {
-                      if (steps.size() == 3) {
-                        throw new CancellationException("enough");
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            engine.train(
+                base,
+                data,
+                local,
+                0.01,
+                1,
+                (step, total, loss) -> steps.add(step),
+                () -> {
+                  if (steps.size() == 3) {
+                    throw new CancellationException("enough");
+                  }
+                }))
         .isInstanceOf(CancellationException.class)
         .hasMessage("enough");
     assertThat(steps).containsExactly(1, 2, 3);

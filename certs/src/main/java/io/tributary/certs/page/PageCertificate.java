@@ -75,10 +75,9 @@ public final class PageCertificate {
     try {
       return Stream.ofNullable(certificate.getSubjectAlternativeNames())
           .flatMap(Collection::stream)
-          .filter(
-              name ->
-                  name.get(0) instanceof Integer tag
-                      && (tag == GeneralName.dNSName || tag == GeneralName.iPAddress))
+          .filter(name ->
+              name.get(0) instanceof Integer tag
+                  && (tag == GeneralName.dNSName || tag == GeneralName.iPAddress))
           .map(name -> String.valueOf(name.get(1)))
           .toList();
     } catch (CertificateParsingException e) {

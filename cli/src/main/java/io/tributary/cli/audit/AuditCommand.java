@@ -87,17 +87,16 @@ final class AuditCommand extends Noun {
     public Integer call() {
       LiveLine.finish();
       Audit.Chain chain = new Audit.Chain(null);
-      read(
-          page -> {
-            for (String line : page.lines()) {
-              boolean holds = !page.whole() || chain.holds(line);
-              broken += holds ? 0 : 1;
-              String shown = (holds ? "" : "BROKEN ") + Lines.shown(line);
-              if (words.stream().allMatch(word -> line.contains(word) || shown.contains(word))) {
-                out().println(OneLine.of(output.json() ? line : shown, Integer.MAX_VALUE));
-              }
-            }
-          });
+      read(page -> {
+        for (String line : page.lines()) {
+          boolean holds = !page.whole() || chain.holds(line);
+          broken += holds ? 0 : 1;
+          String shown = (holds ? "" : "BROKEN ") + Lines.shown(line);
+          if (words.stream().allMatch(word -> line.contains(word) || shown.contains(word))) {
+            out().println(OneLine.of(output.json() ? line : shown, Integer.MAX_VALUE));
+          }
+        }
+      });
       out().flush();
       if (broken > 0) {
         err()
@@ -124,13 +123,12 @@ final class AuditCommand extends Noun {
                     facts.path("did").asText())
             + facts.properties().stream()
                 .filter(fact -> !Set.of("at", "who", "did", "hash").contains(fact.getKey()))
-                .map(
-                    fact ->
-                        fact.getKey()
-                            + "="
-                            + (fact.getValue().asText().contains(" ")
-                                ? fact.getValue().toString()
-                                : fact.getValue().asText()))
+                .map(fact ->
+                    fact.getKey()
+                        + "="
+                        + (fact.getValue().asText().contains(" ")
+                            ? fact.getValue().toString()
+                            : fact.getValue().asText()))
                 .collect(Collectors.joining(" "));
       } catch (JsonProcessingException e) {
         return "DAMAGED " + line;
@@ -169,22 +167,21 @@ final class AuditCommand extends Noun {
     public Integer call() {
       Audit.Chain chain = new Audit.Chain(after);
       List<String> problems = new ArrayList<>();
-      read(
-          page -> {
-            if (!page.whole()) {
-              throw UserErrorException.refused(
-                  "a steward sees only the lines of one site, and a person with a limit only those of"
-                      + " some studies, so neither can verify the chain: ask an auditor without a limit");
-            }
-            for (String line : page.lines()) {
-              lines++;
-              if (!chain.holds(line) && problems.size() < MAX_NAMED) {
-                problems.add(
-                    "line " + lines + " was changed or cut, or does not follow the line before");
-              }
-              found |= chain.head().equals(head);
-            }
-          });
+      read(page -> {
+        if (!page.whole()) {
+          throw UserErrorException.refused(
+              "a steward sees only the lines of one site, and a person with a limit only those of"
+                  + " some studies, so neither can verify the chain: ask an auditor without a limit");
+        }
+        for (String line : page.lines()) {
+          lines++;
+          if (!chain.holds(line) && problems.size() < MAX_NAMED) {
+            problems.add(
+                "line " + lines + " was changed or cut, or does not follow the line before");
+          }
+          found |= chain.head().equals(head);
+        }
+      });
       if (lines == 0 || (head != null && !found)) {
         problems.add(
             (lines == 0 ? "the audit is empty" : "no line has the hash " + head)

@@ -66,10 +66,8 @@ abstract class AdmissionVerb extends AuthorityVerb {
     String host =
         hosts
             .first()
-            .orElseThrow(
-                () ->
-                    usage(
-                        "--address is missing: the coordinator's certificate has wildcards only"));
+            .orElseThrow(() ->
+                usage("--address is missing: the coordinator's certificate has wildcards only"));
     return Route.to(config == null ? host : host + ":" + config.listen().port());
   }
 }

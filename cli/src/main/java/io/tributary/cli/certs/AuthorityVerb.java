@@ -45,11 +45,10 @@ abstract class AuthorityVerb extends Verb {
   static Validity validity(@Nullable Integer days) {
     return days == null
         ? Validity.DEFAULT
-        : Usage.checked(
-            () -> {
-              Checks.range("--days", days, 1, Validity.DEFAULT.root().toDays());
-              return new Validity(Validity.DEFAULT.root(), Duration.ofDays(days));
-            });
+        : Usage.checked(() -> {
+          Checks.range("--days", days, 1, Validity.DEFAULT.root().toDays());
+          return new Validity(Validity.DEFAULT.root(), Duration.ofDays(days));
+        });
   }
 
   /** In the authority's own audit: these commands know no coordinator. */
@@ -76,13 +75,12 @@ abstract class AuthorityVerb extends Verb {
     written.forEach(out()::println);
     Path file =
         written.stream()
-            .filter(
-                each ->
-                    Stream.of(
-                            CertificateFiles.COORDINATOR,
-                            CertificateFiles.SITE,
-                            CertificateFiles.PERSON)
-                        .anyMatch(each::endsWith))
+            .filter(each ->
+                Stream.of(
+                        CertificateFiles.COORDINATOR,
+                        CertificateFiles.SITE,
+                        CertificateFiles.PERSON)
+                    .anyMatch(each::endsWith))
             .findFirst()
             .orElseThrow();
     X509Certificate made = PemFiles.certificates(file).get(0);

@@ -23,11 +23,10 @@ final class CertsInviteCommand extends AdmissionVerb {
   @Override
   public Integer call() {
     Duration open =
-        Usage.checked(
-            () -> {
-              Checks.range("--hours", hours, 1, SiteRegister.LONGEST_INVITATION.toHours());
-              return Duration.ofHours(hours);
-            });
+        Usage.checked(() -> {
+          Checks.range("--hours", hours, 1, SiteRegister.LONGEST_INVITATION.toHours());
+          return Duration.ofHours(hours);
+        });
     warnOfSecondKey(new SiteName(site), null);
     out()
         .println(

@@ -46,11 +46,9 @@ final class CompletionScript {
         name,
         Stream.concat(
             below.stream()
-                .map(
-                    each ->
-                        offer(
-                            each.getCommandName(),
-                            each.getCommandSpec().usageMessage().description())),
+                .map(each ->
+                    offer(
+                        each.getCommandName(), each.getCommandSpec().usageMessage().description())),
             command.getCommandSpec().positionalParameters().stream()
                 .flatMap(CompletionScript::values)));
     row(

@@ -119,11 +119,10 @@ final class CoordinatorCommand extends Noun {
         PrintWriter out = out();
         out.println("# " + config);
         out.print(ConfigReader.toYaml(coordinator));
-        submission.ifPresent(
-            each -> {
-              out.println("# " + job);
-              out.print(ExplainedYaml.of(each.stated().orElseThrow(), each.job()));
-            });
+        submission.ifPresent(each -> {
+          out.println("# " + job);
+          out.print(ExplainedYaml.of(each.stated().orElseThrow(), each.job()));
+        });
         out.flush();
         return 0;
       }

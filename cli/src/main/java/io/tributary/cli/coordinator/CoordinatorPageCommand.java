@@ -49,10 +49,9 @@ final class CoordinatorPageCommand extends PageCommand {
   private String ownLink() {
     return Optional.of(remote.client().pageLink())
         .filter(LINK.asMatchPredicate())
-        .orElseThrow(
-            () ->
-                UserErrorException.failed(
-                    "the coordinator's answer is no link to a page: ask its operator"));
+        .orElseThrow(() ->
+            UserErrorException.failed(
+                "the coordinator's answer is no link to a page: ask its operator"));
   }
 
   @Override
@@ -73,11 +72,10 @@ final class CoordinatorPageCommand extends PageCommand {
                 .filter(entry -> entry.site().value().equals(name) && entry.certificate() != null)
                 .flatMap(entry -> PeerIdentity.Person.of(entry.certificate()).stream())
                 .findFirst()
-                .orElseThrow(
-                    () ->
-                        UserErrorException.usage(
-                            "%s knows no person %s: first run `tributary certs issue --operator NAME`, or --auditor or --steward"
-                                .formatted(tls.authority(), OneLine.of(name))));
+                .orElseThrow(() ->
+                    UserErrorException.usage(
+                        "%s knows no person %s: first run `tributary certs issue --operator NAME`, or --auditor or --steward"
+                            .formatted(tls.authority(), OneLine.of(name))));
     return people(home).code(holder);
   }
 

@@ -38,15 +38,14 @@ final class CoordinatorRestoreCommand extends Verb {
     List<String> stopped = List.of();
     if (resubmit) {
       RestoreGuard.acceptAndResubmit(coordinator, Clock.systemUTC())
-          .forEach(
-              (job, next) ->
-                  out()
-                      .printf(
-                          "Job %s is stopped, and %s.%n",
-                          job,
-                          next.isEmpty()
-                              ? "none takes its place, because its epsilon is spent. If it was completed, its model is in the sites' finished/"
-                              : "job " + next + " takes its place"));
+          .forEach((job, next) ->
+              out()
+                  .printf(
+                      "Job %s is stopped, and %s.%n",
+                      job,
+                      next.isEmpty()
+                          ? "none takes its place, because its epsilon is spent. If it was completed, its model is in the sites' finished/"
+                          : "job " + next + " takes its place"));
       out()
           .println(
               "Where a job was paused, had too few sites, or may have spent an unknown epsilon, its successor waits for `tributary job resume`.");

@@ -127,12 +127,9 @@ final class Clinic implements Story {
   private static List<String> answers(AskedModel model, List<String> questions) {
     try (GenerationPredictor predictor = new GenerationPredictor(model, true, MAX_TOKENS)) {
       return predictor.predictAll(questions).stream()
-          .map(
-              answer ->
-                  OneLine.ofEach(
-                      answer instanceof Prediction.Generation written
-                          ? written.text()
-                          : answer.note()))
+          .map(answer ->
+              OneLine.ofEach(
+                  answer instanceof Prediction.Generation written ? written.text() : answer.note()))
           .toList();
     }
   }

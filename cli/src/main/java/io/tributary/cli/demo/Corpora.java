@@ -26,10 +26,9 @@ public final class Corpora {
       int y = pixel / 28;
       double distance =
           IntStream.range(1, stroke.length)
-              .mapToDouble(
-                  i ->
-                      Line2D.ptSegDist(
-                          stroke[i - 1][0], stroke[i - 1][1], stroke[i][0], stroke[i][1], x, y))
+              .mapToDouble(i ->
+                  Line2D.ptSegDist(
+                      stroke[i - 1][0], stroke[i - 1][1], stroke[i][0], stroke[i][1], x, y))
               .min()
               .orElseThrow();
       three[pixel] = (float) Math.max(0, Math.min(1, 1.8 - distance));

@@ -164,9 +164,8 @@ abstract class Demo<R> {
           .keeping(summary.modelDigest())
           .kept()
           .filter(kept -> kept.number() < summary.rounds())
-          .ifPresent(
-              kept ->
-                  table.note("The job keeps its best model, that of round " + kept.number() + "."));
+          .ifPresent(kept ->
+              table.note("The job keeps its best model, that of round " + kept.number() + "."));
       for (String client : clients) {
         if (!federation.process(client).await(LONGEST_END)) {
           String what = home.sites().contains(client) ? "site " : "";
@@ -194,10 +193,9 @@ abstract class Demo<R> {
     }
     PageLink.tell(out, home, options.open);
     if (PageLink.onTerminal()) {
-      LiveLine.show(
-          () ->
-              Activity.waiting(
-                  "waiting up to " + PAGE_SECONDS + " s for you to open the link or press Enter"));
+      LiveLine.show(() ->
+          Activity.waiting(
+              "waiting up to " + PAGE_SECONDS + " s for you to open the link or press Enter"));
       for (long waited = 0;
           waited < PAGE_SECONDS * 1_000
               && federation.admin().viewers() == 0
@@ -271,10 +269,9 @@ abstract class Demo<R> {
       JobSpec job, SortedMap<SiteName, SiteData> sites, Path out, SimulationListener audience)
       throws IOException {
     SortedMap<SiteName, SimulatedData.Site> given = new TreeMap<>();
-    sites.forEach(
-        (name, table) ->
-            given.put(
-                name, new SimulatedData.Site(1, engine -> new ModelTrainer(engine, table), null)));
+    sites.forEach((name, table) ->
+        given.put(
+            name, new SimulatedData.Site(1, engine -> new ModelTrainer(engine, table), null)));
     SimulationResult result =
         Simulation.run(
             Kinds.with(

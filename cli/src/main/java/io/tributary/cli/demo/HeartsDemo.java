@@ -164,35 +164,32 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
           "--epsilon simulates, and secure aggregation changes no score: leave --masked out");
     }
     var unusedChecked = PriceOfPrivacy.rules(epsilon);
-    return inDirectory(
-        directory -> {
-          DataSource reading = SiteConfig.read(examples.resolve("site.yaml")).data();
-          SortedMap<SiteName, SiteData> sites = new TreeMap<>();
-          for (Hospital hospital : HOSPITALS) {
-            Path file =
-                Files.write(
-                    Files.createDirectories(directory).resolve(hospital.file()),
-                    patients(hospital));
-            sites.put(
-                new SiteName(hospital.site()),
-                SiteData.read(Kinds.with(reading, "path", file.toString()), null));
-          }
-          JobSpec noisy = JobSpec.read(examples.resolve("private.yaml"));
-          JobSpec plain =
-              Kinds.with(JobSpec.read(examples.resolve("job.yaml")), "data", noisy.data());
-          say(
-              "Heart disease in four hospitals: examples/hearts/private.yaml, and job.yaml with the"
-                  + " same scaling.");
-          return PriceOfPrivacy.measure(
-              this,
-              epsilon,
-              options.seed == null ? plain : Kinds.with(plain, "seed", options.seed),
-              noisy,
-              sites,
-              "AUC",
-              Scores::auc,
-              directory);
-        });
+    return inDirectory(directory -> {
+      DataSource reading = SiteConfig.read(examples.resolve("site.yaml")).data();
+      SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+      for (Hospital hospital : HOSPITALS) {
+        Path file =
+            Files.write(
+                Files.createDirectories(directory).resolve(hospital.file()), patients(hospital));
+        sites.put(
+            new SiteName(hospital.site()),
+            SiteData.read(Kinds.with(reading, "path", file.toString()), null));
+      }
+      JobSpec noisy = JobSpec.read(examples.resolve("private.yaml"));
+      JobSpec plain = Kinds.with(JobSpec.read(examples.resolve("job.yaml")), "data", noisy.data());
+      say(
+          "Heart disease in four hospitals: examples/hearts/private.yaml, and job.yaml with the"
+              + " same scaling.");
+      return PriceOfPrivacy.measure(
+          this,
+          epsilon,
+          options.seed == null ? plain : Kinds.with(plain, "seed", options.seed),
+          noisy,
+          sites,
+          "AUC",
+          Scores::auc,
+          directory);
+    });
   }
 
   private void requireSimulated(JobSpec job, FederationHome home, String digest)
@@ -200,11 +197,10 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     LiveLine.show("simulating the job without secure aggregation");
     SortedMap<SiteName, SiteData> sites = new TreeMap<>();
     home.sites()
-        .forEach(
-            site ->
-                sites.put(
-                    new SiteName(site),
-                    SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
+        .forEach(site ->
+            sites.put(
+                new SiteName(site),
+                SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
     sites.values().forEach(data -> data.examples(job, true, loggedAtItsSite -> {}));
     String simulated =
         simulate(job, sites, home.directory().resolve("simulated"), new SimulationListener() {})

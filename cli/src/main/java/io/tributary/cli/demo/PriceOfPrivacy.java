@@ -135,12 +135,11 @@ public record PriceOfPrivacy(String score, List<Row> rows) {
       throws IOException {
     JobSpec scoring = Kinds.with(job, "privacy", null);
     SortedMap<SiteName, SiteData> split = new TreeMap<>(sites);
-    split.replaceAll(
-        (name, data) ->
-            data.holdingOut(
-                data.tableRecords((TableConfig) job.modelConfig())
-                    .records()
-                    .split(SharedMemory.splitSecret(name), job)));
+    split.replaceAll((name, data) ->
+        data.holdingOut(
+            data.tableRecords((TableConfig) job.modelConfig())
+                .records()
+                .split(SharedMemory.splitSecret(name), job)));
     split.values().forEach(data -> data.examples(scoring, true, known -> {}));
     var unusedResult = Demo.simulate(job, split, out, audience);
     ModelDirectory model =

@@ -33,12 +33,11 @@ final class Roles implements Story {
     Map<String, SiteFiles> sites = new LinkedHashMap<>();
     RoleSites.split(SpokenPlays.read(), SITES + 1).entrySet().stream()
         .limit(SITES) // the last site is a chorus of all smaller roles
-        .forEachOrdered(
-            role -> {
-              byte[] text = role.getValue().getBytes(StandardCharsets.UTF_8);
-              out.printf(Locale.ROOT, "  %-16s %,7d bytes%n", role.getKey(), text.length);
-              sites.put(role.getKey(), new SiteFiles("text.txt", text, Map.of(), null));
-            });
+        .forEachOrdered(role -> {
+          byte[] text = role.getValue().getBytes(StandardCharsets.UTF_8);
+          out.printf(Locale.ROOT, "  %-16s %,7d bytes%n", role.getKey(), text.length);
+          sites.put(role.getKey(), new SiteFiles("text.txt", text, Map.of(), null));
+        });
     return sites;
   }
 

@@ -230,13 +230,12 @@ final class DoctorCommand extends Verb {
         failures.add("backend");
       }
       InstallationTrials.run()
-          .forEach(
-              (name, trial) -> {
-                facts.put(name, trial.toString());
-                if (!trial.passed()) {
-                  failures.add(name);
-                }
-              });
+          .forEach((name, trial) -> {
+            facts.put(name, trial.toString());
+            if (!trial.passed()) {
+              failures.add(name);
+            }
+          });
       facts.put(
           "self-test",
           failures.isEmpty()
@@ -261,11 +260,10 @@ final class DoctorCommand extends Verb {
     LiveLine.show(() -> Activity.working("reading the model's config.json"));
     JobOutline outline =
         JobOutline.read(job)
-            .orElseThrow(
-                () ->
-                    usage(
-                        job
-                            + " has no model.from, and only a pretrained model's memory is estimated: try the job with `tributary simulate`"));
+            .orElseThrow(() ->
+                usage(
+                    job
+                        + " has no model.from, and only a pretrained model's memory is estimated: try the job with `tributary simulate`"));
     JobMemory report =
         site.map(own -> JobMemory.atSite(outline, own)).orElseGet(() -> JobMemory.of(outline));
     output.print(report, report::print);

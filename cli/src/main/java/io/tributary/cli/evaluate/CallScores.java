@@ -27,10 +27,9 @@ record CallScores(
     }
 
     boolean areRight() {
-      return match(
-          (one, other) ->
-              one.name().equals(other.name())
-                  && new GeneratedAnswer(one.arguments(), other.arguments()).isSameJson());
+      return match((one, other) ->
+          one.name().equals(other.name())
+              && new GeneratedAnswer(one.arguments(), other.arguments()).isSameJson());
     }
 
     private boolean match(BiPredicate<ToolCall, ToolCall> same) {

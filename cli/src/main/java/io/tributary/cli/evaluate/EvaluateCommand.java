@@ -147,13 +147,10 @@ final class EvaluateCommand extends Verb {
         config instanceof TextModelConfig || (text == null && label == null),
         "--text and --label are for texts, but the model reads a table or images: leave them out. A site's file, named by --config, can rename columns");
     TestScores scores =
-        TestAdvice.forTrainedModel(
-            () ->
-                config instanceof TextModelConfig
-                    ? onTexts(asked)
-                    : config instanceof TableConfig table
-                        ? onRows(asked, table)
-                        : ofAnalysis(asked));
+        TestAdvice.forTrainedModel(() ->
+            config instanceof TextModelConfig
+                ? onTexts(asked)
+                : config instanceof TableConfig table ? onRows(asked, table) : ofAnalysis(asked));
     LiveLine.finish();
     Map<String, Object> json = scores.fields();
     if (!samples.isEmpty()) {

@@ -72,20 +72,18 @@ final class GeneratedScores {
     static Summary of(List<Answered> all) {
       List<CallScores.Calls> calls =
           all.stream()
-              .filter(
-                  each ->
-                      !Message.toolsOf(each.question.messages()).isEmpty()
-                          || !each.question.answer().calls().isEmpty())
+              .filter(each ->
+                  !Message.toolsOf(each.question.messages()).isEmpty()
+                      || !each.question.answer().calls().isEmpty())
               .map(each -> new CallScores.Calls(each.question.answer().calls(), each.reply.calls()))
               .toList();
       List<GeneratedAnswer> answers =
           all.stream()
               .filter(each -> each.question.answer().calls().isEmpty())
-              .map(
-                  each ->
-                      new GeneratedAnswer(
-                          withoutThinking(each.question.expected()),
-                          withoutThinking(each.reply.content())))
+              .map(each ->
+                  new GeneratedAnswer(
+                      withoutThinking(each.question.expected()),
+                      withoutThinking(each.reply.content())))
               .toList();
       List<GeneratedAnswer> json = answers.stream().filter(GeneratedAnswer::expectsJson).toList();
       return new Summary(
@@ -179,9 +177,8 @@ final class GeneratedScores {
     long unfinished =
         written.stream()
             .map(GenerationPredictor.Reply::prediction)
-            .filter(
-                answer ->
-                    answer instanceof Prediction.Unanswered || GenerationPredictor.isCutOff(answer))
+            .filter(answer ->
+                answer instanceof Prediction.Unanswered || GenerationPredictor.isCutOff(answer))
             .count();
     if (unfinished > 0) {
       warn.accept(

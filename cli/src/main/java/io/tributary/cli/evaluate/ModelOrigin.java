@@ -116,29 +116,27 @@ public final class ModelOrigin {
 
   /** A job that reads texts as the model's own did. */
   public JobSpec textJob() {
-    return job.orElseGet(
-        () -> {
-          Map<String, Object> keys = Kinds.parameters(config);
-          if (config instanceof RecurrentConfig recurrent) {
-            keys.put(
-                "recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
-          }
-          return Usage.checked(
-              () ->
-                  JobSpec.builder()
-                      .name("evaluate")
-                      .rounds(1)
-                      .model(Kinds.create(ModelSpec.class, keys))
-                      .data(
-                          DataRules.builder()
-                              .classes(model.classes().isEmpty() ? null : model.classes())
-                              .beginToken(isPretrainedLanguageModel())
-                              .patientIds(VisionRules.of(config).isPresent())
-                              .build())
-                      .local(LocalTraining.ofSteps(1, 1, 1))
-                      .round(RoundRules.builder().cohort(1).build())
-                      .build());
-        });
+    return job.orElseGet(() -> {
+      Map<String, Object> keys = Kinds.parameters(config);
+      if (config instanceof RecurrentConfig recurrent) {
+        keys.put(
+            "recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
+      }
+      return Usage.checked(() ->
+          JobSpec.builder()
+              .name("evaluate")
+              .rounds(1)
+              .model(Kinds.create(ModelSpec.class, keys))
+              .data(
+                  DataRules.builder()
+                      .classes(model.classes().isEmpty() ? null : model.classes())
+                      .beginToken(isPretrainedLanguageModel())
+                      .patientIds(VisionRules.of(config).isPresent())
+                      .build())
+              .local(LocalTraining.ofSteps(1, 1, 1))
+              .round(RoundRules.builder().cohort(1).build())
+              .build());
+    });
   }
 
   /** A model of round 0 is an import. */

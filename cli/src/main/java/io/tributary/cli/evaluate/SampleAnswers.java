@@ -50,13 +50,12 @@ final class SampleAnswers {
                 new AskedModel(model.path(), model.description(), () -> before, false), asked);
     List<String> now = answers(model, asked);
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                new Sample(
-                    asked.get(i).text(),
-                    asked.get(i).expected(),
-                    old == null ? null : old.get(i),
-                    now.get(i)))
+        .mapToObj(i ->
+            new Sample(
+                asked.get(i).text(),
+                asked.get(i).expected(),
+                old == null ? null : old.get(i),
+                now.get(i)))
         .toList();
   }
 
@@ -67,12 +66,11 @@ final class SampleAnswers {
             true,
             model.thinks() ? GenerationPredictor.MAX_TOKENS_WITH_THOUGHT : MAX_TOKENS)) {
       return predictor.answerAll(asked.stream().map(Question::messages).toList()).stream()
-          .map(
-              reply ->
-                  reply.prediction() instanceof Prediction.Generation written
-                      ? Question.shown(reply.message())
-                          + (GenerationPredictor.isCutOff(written) ? " [cut off]" : "")
-                      : "[" + reply.prediction().note() + "]")
+          .map(reply ->
+              reply.prediction() instanceof Prediction.Generation written
+                  ? Question.shown(reply.message())
+                      + (GenerationPredictor.isCutOff(written) ? " [cut off]" : "")
+                  : "[" + reply.prediction().note() + "]")
           .toList();
     }
   }

@@ -90,14 +90,14 @@ final class AnalysisDraft {
     }
     String head =
         """
-    # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-    # Add the values that other sites may have; the first value of a category is its reference
-    # level. All keys: docs/reference/analyses.md
-    name: %s
-    analysis:
-      method: %s
-      %s
-    """
+        # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
+        # Add the values that other sites may have; the first value of a category is its reference
+        # level. All keys: docs/reference/analyses.md
+        name: %s
+        analysis:
+          method: %s
+          %s
+        """
             .formatted(
                 Word.yaml(
                     name != null
@@ -171,9 +171,8 @@ final class AnalysisDraft {
         LaterColumns.among(candidates, outcome, time, eventValue, asked.method, columns.rows());
     List<String> doubtful =
         candidates.stream()
-            .filter(
-                column ->
-                    !later.containsKey(column.index()) && LaterColumns.isNamedAsOutcome(column))
+            .filter(column ->
+                !later.containsKey(column.index()) && LaterColumns.isNamedAsOutcome(column))
             .filter(column -> UnfitColumns.reason(column).isEmpty())
             .map(column -> OneLine.of(column.name()))
             .toList();

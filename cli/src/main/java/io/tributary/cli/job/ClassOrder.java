@@ -66,13 +66,12 @@ record ClassOrder(List<String> classes, Reason reason) {
     }
     Vocabulary known = Vocabulary.ofValues(classes);
     long[] counts = new long[2];
-    spellings.forEach(
-        (spelling, count) -> {
-          int index = known.indexOf(spelling);
-          if (index >= 0) {
-            counts[index] += count;
-          }
-        });
+    spellings.forEach((spelling, count) -> {
+      int index = known.indexOf(spelling);
+      if (index >= 0) {
+        counts[index] += count;
+      }
+    });
     return new ClassOrder(
         counts[0] < counts[1] ? swapped : classes,
         counts[0] == counts[1] ? Reason.NONE : Reason.RARITY);

@@ -76,9 +76,8 @@ final class CodeColumns {
     boolean round =
         peaks.stream().allMatch(peak -> peak % 2 == 0)
             || IntStream.rangeClosed(3, MAX_ROUNDING)
-                .anyMatch(
-                    step ->
-                        4 * peaks.stream().filter(p -> p % step == 0).count() >= 3L * peaks.size());
+                .anyMatch(step ->
+                    4 * peaks.stream().filter(p -> p % step == 0).count() >= 3L * peaks.size());
     long[] distances =
         IntStream.range(1, peaks.size())
             .mapToLong(i -> peaks.get(i) - peaks.get(i - 1))

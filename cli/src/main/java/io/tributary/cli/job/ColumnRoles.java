@@ -26,11 +26,10 @@ enum ColumnRoles {
 
   /** Puts the likely reference first and the likely event last, and 4a between 3 and 10. */
   static final Comparator<String> EVENT_LAST =
-      BY_MEANING.thenComparingDouble(
-          value -> {
-            Matcher number = LEADING_NUMBER.matcher(value);
-            return number.lookingAt() ? Double.parseDouble(number.group()) : 0;
-          });
+      BY_MEANING.thenComparingDouble(value -> {
+        Matcher number = LEADING_NUMBER.matcher(value);
+        return number.lookingAt() ? Double.parseDouble(number.group()) : 0;
+      });
 
   private final Pattern names;
 

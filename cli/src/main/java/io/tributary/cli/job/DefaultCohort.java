@@ -95,10 +95,9 @@ public final class DefaultCohort {
             ? 0
             : register.list().stream()
                 .filter(entry -> Set.of("valid", "invited").contains(entry.state()))
-                .filter(
-                    entry ->
-                        entry.certificate() == null
-                            || PeerIdentity.Person.of(entry.certificate()).isEmpty())
+                .filter(entry ->
+                    entry.certificate() == null
+                        || PeerIdentity.Person.of(entry.certificate()).isEmpty())
                 .map(SiteRegister.Entry::site)
                 .distinct()
                 .count();

@@ -92,10 +92,8 @@ final class DraftColumns {
   private boolean endsWithoutWords() {
     int last = table.rows() - 1;
     return IntStream.range(0, table.names().size())
-            .filter(
-                c ->
-                    Float.isNaN(table.number(last, c))
-                        && !Words.isMissing(table.texts(c).apply(last)))
+            .filter(c ->
+                Float.isNaN(table.number(last, c)) && !Words.isMissing(table.texts(c).apply(last)))
             .count()
         <= 1;
   }
@@ -220,13 +218,12 @@ final class DraftColumns {
     table
         .decisions()
         .doubt(column.index(), column.name())
-        .ifPresent(
-            doubt -> {
-              if (doubt.severity() != DataProblem.Severity.WARNING) {
-                throw UserErrorException.usage(OneLine.of(doubt.toString(), Integer.MAX_VALUE));
-              }
-              warnings.accept(doubt);
-            });
+        .ifPresent(doubt -> {
+          if (doubt.severity() != DataProblem.Severity.WARNING) {
+            throw UserErrorException.usage(OneLine.of(doubt.toString(), Integer.MAX_VALUE));
+          }
+          warnings.accept(doubt);
+        });
   }
 
   Optional<String> missingCodes(ColumnProfile column) {

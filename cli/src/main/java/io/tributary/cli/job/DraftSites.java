@@ -60,12 +60,10 @@ final class DraftSites {
         isNatural
             ? natural.stream().map(share -> share.stream().mapToInt(row -> row).toArray()).toList()
             : IntStream.range(0, count)
-                .mapToObj(
-                    site ->
-                        IntStream.range(0, table.rows())
-                            .filter(
-                                row -> Math.floorMod(CounterRandom.deriveSeed(row), count) == site)
-                            .toArray())
+                .mapToObj(site ->
+                    IntStream.range(0, table.rows())
+                        .filter(row -> Math.floorMod(CounterRandom.deriveSeed(row), count) == site)
+                        .toArray())
                 .toList();
     origin =
         stated != null

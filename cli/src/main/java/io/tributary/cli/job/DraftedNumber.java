@@ -110,14 +110,11 @@ final class DraftedNumber {
   /** Drops an inner quantile that is the nearest one for only a few persons. */
   private double[] withoutLonely(double[] all) {
     return IntStream.range(0, all.length)
-        .filter(
-            i ->
-                i == 0
-                    || i == all.length - 1
-                    || persons.areMany(
-                        row ->
-                            2 * byRow[row] >= all[i - 1] + all[i]
-                                && 2 * byRow[row] <= all[i] + all[i + 1]))
+        .filter(i ->
+            i == 0
+                || i == all.length - 1
+                || persons.areMany(row ->
+                    2 * byRow[row] >= all[i - 1] + all[i] && 2 * byRow[row] <= all[i] + all[i + 1]))
         .mapToDouble(i -> all[i])
         .toArray();
   }

@@ -70,13 +70,13 @@ final class ImageDraft {
     TaskDraft task = new TaskDraft(labels::stream, layout, from, remarks);
     Objective objective = task.objective(wanted.objective());
     return """
-        # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
-        # %s. See docs/how-to/images.md
-        name: %s
-        # head-only encodes each image once. lora also adapts the encoder: it takes much
-        # longer, and helps most with images that are unlike photographs.
-        model: {from: %s, tuning: {kind: head-only}}
-        """
+    # A draft: read it before it goes anywhere. Every site and the coordinator will see it.
+    # %s. See docs/how-to/images.md
+    name: %s
+    # head-only encodes each image once. lora also adapts the encoder: it takes much
+    # longer, and helps most with images that are unlike photographs.
+    model: {from: %s, tuning: {kind: head-only}}
+    """
             .formatted(
                 FineTuningDraft.advice(objective),
                 FineTuningDraft.validName(name, from, sites),

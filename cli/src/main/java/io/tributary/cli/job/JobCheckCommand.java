@@ -45,12 +45,11 @@ final class JobCheckCommand extends JobQuestion {
         out -> {
           JobTexts.checks(out, plan.checks(), plan.undecided(), spec.protectsRecords());
           plan.away()
-              .forEach(
-                  (site, why) -> {
-                    if (!plan.checks().containsKey(site)) {
-                      out.printf("%-20s %s%n", site, why);
-                    }
-                  });
+              .forEach((site, why) -> {
+                if (!plan.checks().containsKey(site)) {
+                  out.printf("%-20s %s%n", site, why);
+                }
+              });
           new DataCoverage(spec).cutWeights().ifPresent(out::println);
           out.printf(
               "%n%s of %s %s sites could take part; %s %s. Nothing was trained.%n",

@@ -169,7 +169,8 @@ public final class JobDraft {
             %s
           label: {name: %s, %s%s
         model: {preset: %s}  # or mlp
-        %s"""
+        %s\
+        """
             .formatted(
                 FOR_EFFECTS,
                 Word.yaml(name),

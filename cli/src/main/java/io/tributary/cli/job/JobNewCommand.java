@@ -222,12 +222,11 @@ final class JobNewCommand extends Verb {
               .map(RoundRecord::heldOut)
               .filter(each -> each != null && each.statistics() != null)
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      UserErrorException.usage(
-                          "job "
-                              + statistics
-                              + " has no statistics: name a completed one with objective: statistics"));
+              .orElseThrow(() ->
+                  UserErrorException.usage(
+                      "job "
+                          + statistics
+                          + " has no statistics: name a completed one with objective: statistics"));
       job =
           JobDraft.of(
               jobs.spec(statistics).data().columns(),

@@ -94,11 +94,10 @@ abstract class JobQuestion extends CoordinatorQuestion {
         out -> {
           text.accept(out, spec);
           result.ifPresent(found -> out.printf("%n%s%n", OneLine.ofEach(found.text())));
-          history.ifPresent(
-              known -> {
-                out.println();
-                known.lines().forEach(out::println);
-              });
+          history.ifPresent(known -> {
+            out.println();
+            known.lines().forEach(out::println);
+          });
           if (ShownLoss.isNoisy(spec)) {
             ending.add(RunResult.of(spec, status.history()).notes(/* completed= */ true));
           }

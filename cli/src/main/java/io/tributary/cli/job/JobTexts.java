@@ -223,33 +223,32 @@ final class JobTexts {
         records ? "records" : "usable rows",
         "missing columns",
         "unknown values");
-    checks.forEach(
-        (site, check) -> {
-          out.printf(
-              row,
-              site,
-              check.refusal() == null ? "yes" : undecided.contains(site) ? "not yet" : "no",
-              check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
-              listed(check.missingColumns()),
-              counted(check.unknownValues()));
-          if (check.refusal() != null) {
-            out.println("    " + check.refusal());
-          } else if (check.usableRows() == null) {
-            out.println(
-                "    it gives no count of rows, as is usual under secure aggregation or with policy.statistics: false");
-          }
-          if (!check.unseenValues().isEmpty()) {
-            out.println("    unseen values that count as other: " + counted(check.unseenValues()));
-          }
-          if (!check.filledValues().isEmpty()) {
-            out.println("    missing values that are filled: " + counted(check.filledValues()));
-          }
-          if (!check.otherUnits().isEmpty()) {
-            out.println(
-                "    warning: mostly outside of the job's range, perhaps in another unit: "
-                    + listed(check.otherUnits()));
-          }
-        });
+    checks.forEach((site, check) -> {
+      out.printf(
+          row,
+          site,
+          check.refusal() == null ? "yes" : undecided.contains(site) ? "not yet" : "no",
+          check.usableRows() == null ? "-" : SiteCheck.shown(check.usableRows()),
+          listed(check.missingColumns()),
+          counted(check.unknownValues()));
+      if (check.refusal() != null) {
+        out.println("    " + check.refusal());
+      } else if (check.usableRows() == null) {
+        out.println(
+            "    it gives no count of rows, as is usual under secure aggregation or with policy.statistics: false");
+      }
+      if (!check.unseenValues().isEmpty()) {
+        out.println("    unseen values that count as other: " + counted(check.unseenValues()));
+      }
+      if (!check.filledValues().isEmpty()) {
+        out.println("    missing values that are filled: " + counted(check.filledValues()));
+      }
+      if (!check.otherUnits().isEmpty()) {
+        out.println(
+            "    warning: mostly outside of the job's range, perhaps in another unit: "
+                + listed(check.otherUnits()));
+      }
+    });
   }
 
   private static String counted(Map<String, Long> columns) {

@@ -128,10 +128,9 @@ final class JobWatch {
           .ifPresent(shares -> ending.add(shares.notes()));
       Optional.ofNullable(job.missingSites())
           .filter(sites -> !sites.isEmpty())
-          .ifPresent(
-              sites ->
-                  ending.warning(
-                      "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
+          .ifPresent(sites ->
+              ending.warning(
+                  "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
     ending.add(JobViews.notesIn(details));
     return ending;

@@ -29,10 +29,8 @@ final class LanguageModelDraft {
         && unlabelled
         && !corpus.hasColumns()
         && corpus.parts().stream()
-            .allMatch(
-                part ->
-                    Files.isRegularFile(part)
-                        && part.toString().matches("(?i).*\\.(txt|md)(\\.gz)?"));
+            .allMatch(part ->
+                Files.isRegularFile(part) && part.toString().matches("(?i).*\\.(txt|md)(\\.gz)?"));
   }
 
   static String of(
@@ -63,11 +61,10 @@ final class LanguageModelDraft {
 
   private static String languageWarning(Collection<TextDataset> parts) {
     return TextLanguage.otherThanEnglish(parts)
-        .map(
-            language ->
-                "# WARNING: many texts are in "
-                    + language
-                    + ", but this model has learned English: name another by --model\n")
+        .map(language ->
+            "# WARNING: many texts are in "
+                + language
+                + ", but this model has learned English: name another by --model\n")
         .orElse("");
   }
 }

@@ -171,11 +171,10 @@ final class LaterColumns {
     Sample guess = found.sample(time);
     return found.candidates.stream()
         .filter(Sample::mayBeTime)
-        .filter(
-            other ->
-                found.endsWith(other, guess)
-                    ? found.outcomeEnds(other, guess)
-                    : found.endsWith(guess, other) && !found.outcomeEnds(guess, other))
+        .filter(other ->
+            found.endsWith(other, guess)
+                ? found.outcomeEnds(other, guess)
+                : found.endsWith(guess, other) && !found.outcomeEnds(guess, other))
         .map(Sample::column)
         .findFirst();
   }
@@ -218,10 +217,8 @@ final class LaterColumns {
           || needsTime(present, time)) {
         note(each, "whether it is missing depends on the follow-up");
         candidates.stream()
-            .filter(
-                other ->
-                    other.indicators().stream()
-                        .anyMatch(value -> isStrong(value, present, WITH_TIME)))
+            .filter(other ->
+                other.indicators().stream().anyMatch(value -> isStrong(value, present, WITH_TIME)))
             .forEach(other -> note(other, "it tells whether " + each.name() + " is missing"));
       } else if (each.column.values().size() == 2
           && each.indicators().stream().anyMatch(this::tellsOutcome)) {
@@ -303,10 +300,9 @@ final class LaterColumns {
     double[] ranks = ranks(number.cells);
     return isStrong(ranks, timeRanks, WITH_TIME)
         || outcome.indicators().stream()
-            .map(
-                has ->
-                    IntStream.range(0, rows.length)
-                        .mapToDouble(i -> has[i] == 1 ? ranks[i] : Double.NaN))
+            .map(has ->
+                IntStream.range(0, rows.length)
+                    .mapToDouble(i -> has[i] == 1 ? ranks[i] : Double.NaN))
             .anyMatch(some -> isStrong(some.toArray(), timeRanks, WITH_TIME));
   }
 

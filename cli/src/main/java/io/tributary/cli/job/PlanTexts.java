@@ -32,12 +32,11 @@ final class PlanTexts {
     SortedMap<String, String> later = new TreeMap<>(plan.away());
     SortedMap<String, String> declining = new TreeMap<>();
     plan.checks()
-        .forEach(
-            (site, check) -> {
-              if (check.refusal() != null && !later.containsKey(site)) {
-                (plan.undecided().contains(site) ? later : declining).put(site, check.refusal());
-              }
-            });
+        .forEach((site, check) -> {
+          if (check.refusal() != null && !later.containsKey(site)) {
+            (plan.undecided().contains(site) ? later : declining).put(site, check.refusal());
+          }
+        });
     return Stream.of(
             Map.entry("taking part: ", Attendance.names(plan.accepting())),
             Map.entry("not yet: ", Attendance.listed(later)),

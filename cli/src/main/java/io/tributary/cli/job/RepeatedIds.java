@@ -37,15 +37,13 @@ public final class RepeatedIds {
             .findFirst()
             .orElse(-1);
     return IntStream.range(0, names.size())
-        .filter(
-            c ->
-                PatientIds.ID.matcher(UnfitColumns.words(names.get(c))).matches()
-                    && repeats(table, c, site))
-        .mapToObj(
-            c ->
-                OneLine.of(names.get(c))
-                    + " repeats, so a patient seems to have more than one row. "
-                    + advice)
+        .filter(c ->
+            PatientIds.ID.matcher(UnfitColumns.words(names.get(c))).matches()
+                && repeats(table, c, site))
+        .mapToObj(c ->
+            OneLine.of(names.get(c))
+                + " repeats, so a patient seems to have more than one row. "
+                + advice)
         .toList();
   }
 

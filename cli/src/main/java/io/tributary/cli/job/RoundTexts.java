@@ -63,13 +63,12 @@ final class RoundTexts {
 
   private void rounds(Optional<Scores> scores) {
     out.printf("%nThe loss is measured on the sites' validation data. Lower is better.%n");
-    scores.ifPresent(
-        of ->
-            out.println(
-                "Scores: "
-                    + (ScoreWords.countsTokens(spec)
-                        ? "higher is better; this is token accuracy, which counts no whole answers"
-                        : of.legend())));
+    scores.ifPresent(of ->
+        out.println(
+            "Scores: "
+                + (ScoreWords.countsTokens(spec)
+                    ? "higher is better; this is token accuracy, which counts no whole answers"
+                    : of.legend())));
     boolean watched = Screen.isWatched();
     RoundsTable table =
         new RoundsTable(spec)
@@ -119,9 +118,8 @@ final class RoundTexts {
     if (spec.rounds() == 0) {
       round
           .bySite()
-          .forEach(
-              (site, own) ->
-                  out.printf("      %s: %s%n", site, Objects.toString(own.reason(), "reported")));
+          .forEach((site, own) ->
+              out.printf("      %s: %s%n", site, Objects.toString(own.reason(), "reported")));
     }
   }
 
@@ -142,9 +140,8 @@ final class RoundTexts {
               + RoundsTable.scoreHeads(spec)
               + intervals(shown, measure -> measure.head(spec) + " 95% CI"));
     }
-    sites.forEach(
-        (site, own) ->
-            out.printf(row, site, own.loss() == null ? own.reason() : cells(shown, own)));
+    sites.forEach((site, own) ->
+        out.printf(row, site, own.loss() == null ? own.reason() : cells(shown, own)));
     String scorers = sites.isEmpty() ? "the test data" : sitesOf(shown).count();
     RunEnding.verdict(scorers, spec, Objects.requireNonNull(shown.all().scores()))
         .forEach(out::println);
@@ -167,9 +164,8 @@ final class RoundTexts {
   /** The cells of those intervals that the scores of all sites have. A terminal is too narrow. */
   private String intervals(Round shown, Function<Measure, String> cell) {
     return Stream.of(Measure.ACCURACY, Measure.AUC)
-        .filter(
-            measure ->
-                !Screen.isWatched() && shown.all().get(measure).map(Measured::interval).isPresent())
+        .filter(measure ->
+            !Screen.isWatched() && shown.all().get(measure).map(Measured::interval).isPresent())
         .map(measure -> "  %15s".formatted(cell.apply(measure)))
         .collect(Collectors.joining());
   }
@@ -186,13 +182,12 @@ final class RoundTexts {
 
   private void answers(Round round) {
     AnswerShares.of(round.record().heldOut())
-        .ifPresent(
-            shares ->
-                out.printf(
-                    "%nThe model of round %s has an answer accuracy %s %s.%n%n%s%n",
-                    round.number(),
-                    round.all().answers() == null ? "that is" : "of",
-                    shares.pooled(),
-                    new Sheet(shares.sections()).terminal().stripTrailing()));
+        .ifPresent(shares ->
+            out.printf(
+                "%nThe model of round %s has an answer accuracy %s %s.%n%n%s%n",
+                round.number(),
+                round.all().answers() == null ? "that is" : "of",
+                shares.pooled(),
+                new Sheet(shares.sections()).terminal().stripTrailing()));
   }
 }

@@ -87,14 +87,13 @@ public final class RunEnding {
             .formatted(ScoredSites.of(validation.job(), all).names(), scored(job, round.all())));
     round
         .bySite()
-        .forEach(
-            (site, own) -> {
-              if (own.examples() == null) {
-                warning(site + " did not validate: " + own.reason());
-              } else if (all.sites().size() > 1) {
-                result("  " + site + ": " + scored(job, own));
-              }
-            });
+        .forEach((site, own) -> {
+          if (own.examples() == null) {
+            warning(site + " did not validate: " + own.reason());
+          } else if (all.sites().size() > 1) {
+            result("  " + site + ": " + scored(job, own));
+          }
+        });
     AnswerShares.of(all).ifPresent(shares -> shares.warnings().forEach(this::warning));
     if (job.protectsRecords()) {
       result("  " + PrivateResults.remark(job, Optional.of(round.record())));

@@ -126,9 +126,8 @@ final class TaskDraft {
   String splitRemark() {
     return layout == LabelLayout.ONE_COLUMN
             && labels()
-                .anyMatch(
-                    cell ->
-                        !cell.startsWith("[") && LabelCells.WITHOUT_CLASSES.split(cell).size() > 1)
+                .anyMatch(cell ->
+                    !cell.startsWith("[") && LabelCells.WITHOUT_CLASSES.split(cell).size() > 1)
         ? JobDraft.ASSUMED
             + "the signs , ; and | separate labels. If each cell names one class, add --objective classification\n"
         : "";
@@ -164,19 +163,17 @@ final class TaskDraft {
   /** Whether the tags mark entities, and are not such as parts of speech. */
   boolean marksEntities() {
     return texts()
-        .anyMatch(
-            text ->
-                text.words().isEmpty() || text.markup().labels().stream().anyMatch(Tag::isEvident));
+        .anyMatch(text ->
+            text.words().isEmpty() || text.markup().labels().stream().anyMatch(Tag::isEvident));
   }
 
   /** The entity types, or the tags that mark none. */
   List<String> types() {
     Map<String, Long> types =
         texts()
-            .flatMap(
-                text ->
-                    text.markup().labels().stream()
-                        .map(label -> text.words().isEmpty() ? label : Tag.of(label).type()))
+            .flatMap(text ->
+                text.markup().labels().stream()
+                    .map(label -> text.words().isEmpty() ? label : Tag.of(label).type()))
             .filter(type -> !type.isEmpty() && !type.equals(Tag.OUTSIDE))
             .collect(Collectors.groupingBy(type -> type, TreeMap::new, Collectors.counting()));
     Usage.require(
@@ -195,12 +192,11 @@ final class TaskDraft {
     labels()
         .filter(label -> Float.isNaN(TargetReader.numberIn(label)))
         .findFirst()
-        .ifPresent(
-            label -> {
-              throw UserErrorException.usage(
-                  "%s has the label %s, which is not plainly a number: write it like 1234.5"
-                      .formatted(from, OneLine.of(label)));
-            });
+        .ifPresent(label -> {
+          throw UserErrorException.usage(
+              "%s has the label %s, which is not plainly a number: write it like 1234.5"
+                  .formatted(from, OneLine.of(label)));
+        });
     double[] values = labels().mapToDouble(TargetReader::numberIn).toArray();
     double mean = Arrays.stream(values).average().orElse(0);
     double variance =

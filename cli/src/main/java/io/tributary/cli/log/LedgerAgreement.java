@@ -105,13 +105,12 @@ public final class LedgerAgreement {
 
   private List<LogEntry.Folded> folded(List<UploadRow> rows) {
     return rows.stream()
-        .map(
-            row ->
-                new LogEntry.Folded(
-                    pseudonyms.of(row.site()),
-                    Digest.fromHex(row.digest()),
-                    row.weight(),
-                    Optional.empty()))
+        .map(row ->
+            new LogEntry.Folded(
+                pseudonyms.of(row.site()),
+                Digest.fromHex(row.digest()),
+                row.weight(),
+                Optional.empty()))
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }

@@ -54,11 +54,8 @@ final class LogCommand extends Noun {
       Path file = origin.file();
       List<LogView.Summary> summaries =
           file == null
-              ? origin.withLedger(
-                  ledger ->
-                      origin.runs(ledger).stream()
-                          .map(run -> verified(ledger, run, verifier))
-                          .toList())
+              ? origin.withLedger(ledger ->
+                  origin.runs(ledger).stream().map(run -> verified(ledger, run, verifier)).toList())
               : List.of(LogView.of(SignedLog.of(file).check(verifier, SignedLog.IGNORED), null));
       return output.print(
           summaries, out -> summaries.forEach(summary -> LogView.print(out, summary)));

@@ -104,16 +104,15 @@ public final class LogView {
         entry.publishedAt().toString(),
         entry.sequence() == 0 ? null : entry.baseDigest().hex(),
         entry.folded().stream()
-            .map(
-                update ->
-                    new Folded(
-                        update.pseudonym(),
-                        update.updateDigest().hex(),
-                        update.weight(),
-                        update
-                            .counted()
-                            .filter(as -> as.weight() < update.weight() || as.factor() < 1)
-                            .orElse(null)))
+            .map(update ->
+                new Folded(
+                    update.pseudonym(),
+                    update.updateDigest().hex(),
+                    update.weight(),
+                    update
+                        .counted()
+                        .filter(as -> as.weight() < update.weight() || as.factor() < 1)
+                        .orElse(null)))
             .toList(),
         entry.dropped().stream()
             .map(site -> new Dropped(site.pseudonym(), site.state(), site.reason()))

@@ -98,12 +98,11 @@ public record SignedLog(String title, Entries entries) {
     }
     return chain
         .summary()
-        .orElseThrow(
-            () ->
-                failed(
-                    title
-                        + " has no entries: the run has published no model yet, or the file is"
-                        + " empty"));
+        .orElseThrow(() ->
+            failed(
+                title
+                    + " has no entries: the run has published no model yet, or the file is"
+                    + " empty"));
   }
 
   private static void next(LogChain chain, SignedStatement statement, Good good)

@@ -186,19 +186,18 @@ final class ColumnEffects {
 
   private static String line(List<Point> points, double unit) {
     return points.stream()
-        .map(
-            point -> {
-              if (point.factor() != null) {
-                return String.format(Locale.ROOT, "%s: x%.3g", point.value(), point.factor());
-              }
-              BigDecimal rounded =
-                  BigDecimal.valueOf(Math.round(point.adds() / unit))
-                      .multiply(new BigDecimal(unit, new MathContext(1)));
-              return point.value()
-                  + ": "
-                  + (rounded.signum() > 0 ? "+" : "")
-                  + (rounded.signum() == 0 ? "0" : rounded.toPlainString());
-            })
+        .map(point -> {
+          if (point.factor() != null) {
+            return String.format(Locale.ROOT, "%s: x%.3g", point.value(), point.factor());
+          }
+          BigDecimal rounded =
+              BigDecimal.valueOf(Math.round(point.adds() / unit))
+                  .multiply(new BigDecimal(unit, new MathContext(1)));
+          return point.value()
+              + ": "
+              + (rounded.signum() > 0 ? "+" : "")
+              + (rounded.signum() == 0 ? "0" : rounded.toPlainString());
+        })
         .collect(Collectors.joining(", "));
   }
 }

@@ -23,12 +23,11 @@ public final class ModelCaveats {
         .lastJob()
         .map(TrainingJob::classes)
         .filter(known -> !known.noisy() && !known.untrained().isEmpty())
-        .ifPresent(
-            known ->
-                caveats.add(
-                    OneLine.of(
-                        "The model has not learned these classes, so do not read their probabilities as risks: "
-                            + JobClasses.listed(known.untrained()))));
+        .ifPresent(known ->
+            caveats.add(
+                OneLine.of(
+                    "The model has not learned these classes, so do not read their probabilities as risks: "
+                        + JobClasses.listed(known.untrained()))));
     return caveats;
   }
 

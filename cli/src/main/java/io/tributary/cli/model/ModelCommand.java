@@ -96,21 +96,17 @@ final class ModelCommand extends Noun {
             view.printTensors(out);
             view.printSummary(out);
             out.println();
-            effects.ifPresent(
-                known -> {
-                  known.print(out);
-                  out.println();
-                });
+            effects.ifPresent(known -> {
+              known.print(out);
+              out.println();
+            });
             history.lines().forEach(out::println);
             history
                 .jobs()
-                .forEach(
-                    job ->
-                        job.notes()
-                            .forEach(
-                                note ->
-                                    out.println(
-                                        "plan of " + OneLine.of(job.name()) + ": " + note.text())));
+                .forEach(job ->
+                    job.notes()
+                        .forEach(note ->
+                            out.println("plan of " + OneLine.of(job.name()) + ": " + note.text())));
             history.warnings().forEach(warning -> out.println("warning: " + warning));
           });
     }

@@ -41,14 +41,13 @@ public final class ModelHome {
     ask(model, jobs -> jobs.spec(description.run())).ifPresent(job -> warnIfPersonal(job, err));
     ask(model, jobs -> jobs.job(description.run()).job())
         .filter(job -> !job.state().equalsIgnoreCase(JobState.COMPLETED.name()))
-        .ifPresent(
-            job ->
-                err.printf(
-                    Locale.ROOT,
-                    "warning: job %s has not completed, so this is its model after round %d of %d%n",
-                    OneLine.of(job.job()),
-                    description.round(),
-                    job.rounds()));
+        .ifPresent(job ->
+            err.printf(
+                Locale.ROOT,
+                "warning: job %s has not completed, so this is its model after round %d of %d%n",
+                OneLine.of(job.job()),
+                description.round(),
+                job.rounds()));
   }
 
   public static void warnIfPersonal(JobSpec job, PrintWriter err) {

@@ -24,15 +24,14 @@ final class StoredAnalysis {
     description = model.description();
     report =
         AnalysisReport.in(model.path())
-            .orElseThrow(
-                () ->
-                    UserErrorException.failed(
-                        model.path()
-                            + " holds an analysis without a result: "
-                            + AnalysisState.in(model)
-                                .map(state -> state.header().failure())
-                                .orElse(
-                                    "it has not ended; `tributary job show` says where it stands")));
+            .orElseThrow(() ->
+                UserErrorException.failed(
+                    model.path()
+                        + " holds an analysis without a result: "
+                        + AnalysisState.in(model)
+                            .map(state -> state.header().failure())
+                            .orElse(
+                                "it has not ended; `tributary job show` says where it stands")));
   }
 
   List<Path> write(Path html, boolean replace) {

@@ -83,11 +83,8 @@ public abstract class PageCommand extends Verb {
       if (all.isEmpty()) {
         out().println("nobody is signed in");
       }
-      all.forEach(
-          each ->
-              out()
-                  .printf(
-                      "%s  until %s%n", each.who(), each.until().truncatedTo(ChronoUnit.SECONDS)));
+      all.forEach(each ->
+          out().printf("%s  until %s%n", each.who(), each.until().truncatedTo(ChronoUnit.SECONDS)));
       return 0;
     }
     if (revoked != null) {

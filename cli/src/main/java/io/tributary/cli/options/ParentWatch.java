@@ -24,18 +24,16 @@ public final class ParentWatch {
         ProcessHandle.current()
             .parent()
             // On Windows the launcher's cmd.exe stands between.
-            .flatMap(
-                parent ->
-                    OperatingSystem.isWindows() && parent.pid() != pid
-                        ? parent.parent()
-                        : Optional.of(parent))
+            .flatMap(parent ->
+                OperatingSystem.isWindows() && parent.pid() != pid
+                    ? parent.parent()
+                    : Optional.of(parent))
             .filter(parent -> parent.pid() == pid)
             .map(ProcessHandle::onExit)
             .orElseGet(() -> CompletableFuture.completedFuture(null))
-            .thenRun(
-                () -> {
-                  LOG.info("parent {} is gone, stopping", pid);
-                  System.exit(1);
-                });
+            .thenRun(() -> {
+              LOG.info("parent {} is gone, stopping", pid);
+              System.exit(1);
+            });
   }
 }

@@ -272,21 +272,19 @@ final class PredictCommand extends Verb {
           false,
           csv -> {
             Parts<ImageRows.Row> parts =
-                new Parts<>(
-                    part -> {
-                      var answers =
-                          predictor.predictFrames(part.stream().map(ImageRows.Row::file).toList());
-                      for (int i = 0; i < part.size(); i++) {
-                        for (int frame = 0; frame < answers.get(i).size(); frame++) {
-                          csv.add(
-                              with(part.get(i).cells(), Integer.toString(frame + 1)),
-                              answers.get(i).get(frame),
-                              "");
-                        }
-                      }
-                      shown.at(
-                          "answering image", done.addAndGet(part.size()), images.rows().size());
-                    });
+                new Parts<>(part -> {
+                  var answers =
+                      predictor.predictFrames(part.stream().map(ImageRows.Row::file).toList());
+                  for (int i = 0; i < part.size(); i++) {
+                    for (int frame = 0; frame < answers.get(i).size(); frame++) {
+                      csv.add(
+                          with(part.get(i).cells(), Integer.toString(frame + 1)),
+                          answers.get(i).get(frame),
+                          "");
+                    }
+                  }
+                  shown.at("answering image", done.addAndGet(part.size()), images.rows().size());
+                });
             images.rows().forEach(row -> parts.add(row, Parts.IMAGE));
             parts.finish();
           });
@@ -302,13 +300,12 @@ final class PredictCommand extends Verb {
 
   private <I> Parts<Line<I>> partsInto(
       AnswerCsv csv, Function<List<I>, List<Prediction>> predict, String progress, long total) {
-    return new Parts<>(
-        part -> {
-          Iterator<Prediction> answers =
-              predict.apply(part.stream().map(Line::input).toList()).iterator();
-          part.forEach(line -> csv.add(line.cells(), answers.next(), ""));
-          shown.at(progress, csv.rows(), Math.max(csv.rows(), total));
-        });
+    return new Parts<>(part -> {
+      Iterator<Prediction> answers =
+          predict.apply(part.stream().map(Line::input).toList()).iterator();
+      part.forEach(line -> csv.add(line.cells(), answers.next(), ""));
+      shown.at(progress, csv.rows(), Math.max(csv.rows(), total));
+    });
   }
 
   private void answerPictures(AskedModel asked, OutputDecoder outputs) throws IOException {
@@ -444,13 +441,12 @@ final class PredictCommand extends Verb {
           out(),
           writer -> {
             Parts<TextRows.Row> parts =
-                new Parts<>(
-                    part -> {
-                      answers.write(part, writer);
-                      if (out != null) {
-                        LiveLine.show("tagging text " + answers.texts());
-                      }
-                    });
+                new Parts<>(part -> {
+                  answers.write(part, writer);
+                  if (out != null) {
+                    LiveLine.show("tagging text " + answers.texts());
+                  }
+                });
             TextRows.read(
                 source,
                 this::warn,

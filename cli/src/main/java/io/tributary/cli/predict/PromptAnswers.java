@@ -126,13 +126,12 @@ final class PromptAnswers {
           part.clear();
           shown.at("answering row", done, rows.count());
         };
-    rows.forEach(
-        row -> {
-          part.add(row);
-          if (part.size() == ROWS_AT_ONCE) {
-            answer.run();
-          }
-        });
+    rows.forEach(row -> {
+      part.add(row);
+      if (part.size() == ROWS_AT_ONCE) {
+        answer.run();
+      }
+    });
     answer.run();
   }
 
@@ -150,13 +149,10 @@ final class PromptAnswers {
             Stream.concat(
                     names.stream()
                         .map(row.fields()::get)
-                        .map(
-                            value ->
-                                value == null
-                                    ? ""
-                                    : value.tree() == null
-                                        ? value.cell()
-                                        : value.tree().toString()),
+                        .map(value ->
+                            value == null
+                                ? ""
+                                : value.tree() == null ? value.cell() : value.tree().toString()),
                     Stream.of(Json.of(calls)).filter(any -> hasTools()))
                 .toList(),
             answer,

@@ -41,9 +41,9 @@ final class PrepareCommand extends Verb {
           Files.writeString(
               scratch.path().resolve("job.yaml"),
               """
-    {name: line, rounds: 1, model: {preset: linear-regression}, local: {learning-rate: 0.1, steps: 1}, round: {cohort: 1},
-     data: {features: [{name: x, range: [0, 99]}], label: {name: y, range: [0, 99]}}}
-    """);
+              {name: line, rounds: 1, model: {preset: linear-regression}, local: {learning-rate: 0.1, steps: 1}, round: {cohort: 1},
+               data: {features: [{name: x, range: [0, 99]}], label: {name: y, range: [0, 99]}}}
+              """);
       Path table =
           Files.writeString(
               scratch.path().resolve("line.csv"),

@@ -77,19 +77,18 @@ public final class PrivacyCommand extends Noun {
                   ? records != null && batchSize != null
                   : records == null && batchSize == null),
           "state --steps, and either --rate, or --records and --batch-size");
-      return Usage.checked(
-          () -> {
-            Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
-            Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
-            requireNoise("--noise", noise);
-            if (rate != null) {
-              Checks.range("--rate", rate, 1e-9, 1);
-              return rate;
-            }
-            Checks.atLeast("--records", records, 1);
-            Checks.atLeast("--batch-size", batchSize, 1);
-            return Math.min(1, (double) batchSize / records);
-          });
+      return Usage.checked(() -> {
+        Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
+        Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
+        requireNoise("--noise", noise);
+        if (rate != null) {
+          Checks.range("--rate", rate, 1e-9, 1);
+          return rate;
+        }
+        Checks.atLeast("--records", records, 1);
+        Checks.atLeast("--batch-size", batchSize, 1);
+        return Math.min(1, (double) batchSize / records);
+      });
     }
   }
 
@@ -142,12 +141,11 @@ public final class PrivacyCommand extends Noun {
           epsilon == null
               ? steps.noise
               : Accountant.leastNoise(epsilon, delta, rate, all)
-                  .orElseThrow(
-                      () ->
-                          usage(
-                              "no noise up to "
-                                  + Accountant.MAX_NOISE
-                                  + " is enough: raise --epsilon, or take fewer --steps"));
+                  .orElseThrow(() ->
+                      usage(
+                          "no noise up to "
+                              + Accountant.MAX_NOISE
+                              + " is enough: raise --epsilon, or take fewer --steps"));
       Answer answer =
           new Answer(
               Accountant.epsilon(order -> all * Accountant.cost(rate, noise, order), delta),
@@ -343,14 +341,11 @@ public final class PrivacyCommand extends Noun {
       SpendAccount.Statement statement =
           dataset == null ? account.statement() : account.statement(dataset);
       site.datasets()
-          .forEach(
-              (name, each) -> {
-                if (dataset == null && each.privacy() != null) {
-                  err()
-                      .printf(
-                          "The data set %s has a budget of its own: see --dataset %1$s.%n", name);
-                }
-              });
+          .forEach((name, each) -> {
+            if (dataset == null && each.privacy() != null) {
+              err().printf("The data set %s has a budget of its own: see --dataset %1$s.%n", name);
+            }
+          });
       for (String run : account.strangeRuns(site.homePath())) {
         err()
             .printf(
@@ -376,17 +371,16 @@ public final class PrivacyCommand extends Noun {
                 "run", "updates", "evaluations", "missing rounds", "epsilon");
             statement
                 .runs()
-                .forEach(
-                    run ->
-                        out.printf(
-                            Locale.ROOT,
-                            "%-32s %8d %12d %15d %8.2f%s%n",
-                            run.run(),
-                            run.updates(),
-                            run.evaluations(),
-                            run.missingRounds(),
-                            run.epsilon(),
-                            run.underWay() ? "  under way" : ""));
+                .forEach(run ->
+                    out.printf(
+                        Locale.ROOT,
+                        "%-32s %8d %12d %15d %8.2f%s%n",
+                        run.run(),
+                        run.updates(),
+                        run.evaluations(),
+                        run.missingRounds(),
+                        run.epsilon(),
+                        run.underWay() ? "  under way" : ""));
             out.printf(
                 Locale.ROOT,
                 "Spent: epsilon %.2f (delta %s); %.2f when the runs under way are done. Runs"

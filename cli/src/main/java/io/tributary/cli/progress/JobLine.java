@@ -68,11 +68,10 @@ public final class JobLine {
         starting,
         () ->
             CompletableFuture.supplyAsync(coordinator::status)
-                .thenApply(
-                    status ->
-                        ShownState.of(status.state()) == ShownState.QUEUED
-                            ? starting
-                            : Activity.working(line.text(status))));
+                .thenApply(status ->
+                    ShownState.of(status.state()) == ShownState.QUEUED
+                        ? starting
+                        : Activity.working(line.text(status))));
   }
 
   /**
@@ -89,11 +88,10 @@ public final class JobLine {
     Optional<JobStatus> open = status.filter(job -> ShownState.of(job.state()).isUnderWay());
     return new Activity(
         open.map(this::text)
-            .or(
-                () ->
-                    status
-                        .filter(job -> ShownState.of(job.state()) == ShownState.QUEUED)
-                        .map(JobStatus::reason))
+            .or(() ->
+                status
+                    .filter(job -> ShownState.of(job.state()) == ShownState.QUEUED)
+                    .map(JobStatus::reason))
             .orElseGet(() -> "waiting for jobs, " + connected(there.sites(), 0)),
         open.filter(job -> !atWork(job).isEmpty()).isPresent(),
         seconds ->

@@ -178,11 +178,10 @@ final class ReproduceCommand extends Verb {
       return known.stream()
           .filter(recipe -> recipe.getFileName().toString().equals(name))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  UserErrorException.usage(
-                      "%s is none of %s, and no folder with a %s"
-                          .formatted(name, known.stream().map(Path::getFileName).toList(), TABLE)));
+          .orElseThrow(() ->
+              UserErrorException.usage(
+                  "%s is none of %s, and no folder with a %s"
+                      .formatted(name, known.stream().map(Path::getFileName).toList(), TABLE)));
     }
   }
 }

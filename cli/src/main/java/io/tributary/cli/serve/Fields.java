@@ -88,11 +88,10 @@ final class Fields {
                 value.isTextual()
                     || (value.isArray() && value.valueStream().allMatch(JsonNode::isTextual)),
             "a string or a list of strings")
-        .map(
-            value ->
-                value.isArray()
-                    ? value.valueStream().map(JsonNode::asText).toList()
-                    : List.of(value.asText()));
+        .map(value ->
+            value.isArray()
+                ? value.valueStream().map(JsonNode::asText).toList()
+                : List.of(value.asText()));
   }
 
   Optional<Fields> object(String key) {
@@ -110,24 +109,19 @@ final class Fields {
   <T> T required(String key, BiFunction<Fields, String, Optional<T>> reader) {
     return reader
         .apply(this, key)
-        .orElseThrow(
-            () ->
-                new ApiException(
-                    400,
-                    path(key),
-                    "missing_required_parameter",
-                    path(key) + " is missing: add it"));
+        .orElseThrow(() ->
+            new ApiException(
+                400, path(key), "missing_required_parameter", path(key) + " is missing: add it"));
   }
 
   /** Refuses a key unless it has the value that changes nothing, written as JSON. */
   void allowOnly(String key, String neutral) {
     JsonNode expected = ToolCall.parsed(neutral);
     if (any(key)
-        .filter(
-            value ->
-                (value.isNumber() && expected.isNumber())
-                    ? value.asDouble() != expected.asDouble()
-                    : !value.equals(expected))
+        .filter(value ->
+            (value.isNumber() && expected.isNumber())
+                ? value.asDouble() != expected.asDouble()
+                : !value.equals(expected))
         .isPresent()) {
       throw new ApiException(
           400,
@@ -141,14 +135,13 @@ final class Fields {
   /** Refuses the keys that were not read, except those that change no answer. */
   void refuseOthers(String... harmless) {
     read.addAll(List.of(harmless));
-    object.forEachEntry(
-        (key, value) -> {
-          if (!read.contains(key)
-              && !value.isNull()
-              && !(value.isContainerNode() && value.isEmpty() && !prefix.isEmpty())) {
-            throw ApiException.unsupported(path(key), "leave it out");
-          }
-        });
+    object.forEachEntry((key, value) -> {
+      if (!read.contains(key)
+          && !value.isNull()
+          && !(value.isContainerNode() && value.isEmpty() && !prefix.isEmpty())) {
+        throw ApiException.unsupported(path(key), "leave it out");
+      }
+    });
   }
 
   /** Adds the keys that were not read to the note of a row's answer. */

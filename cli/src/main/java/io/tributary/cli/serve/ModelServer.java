@@ -190,14 +190,13 @@ public final class ModelServer implements AutoCloseable {
         "serve.active.requests",
         "Requests that run or wait.",
         maxRequests - places.availablePermits());
-    statuses.forEach(
-        (status, count) ->
-            metrics.counter(
-                "serve.requests",
-                "Requests that have ended.",
-                count.sum(),
-                "status",
-                status.toString()));
+    statuses.forEach((status, count) ->
+        metrics.counter(
+            "serve.requests",
+            "Requests that have ended.",
+            count.sum(),
+            "status",
+            status.toString()));
     if (model instanceof ServedLanguageModel writer) {
       writer.measure(metrics);
     }

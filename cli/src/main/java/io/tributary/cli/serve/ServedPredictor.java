@@ -88,10 +88,9 @@ final class ServedPredictor implements ServedModel {
           mayReadPairs
               ? fields
                   .text(Trial.TEXT)
-                  .orElseThrow(
-                      () ->
-                          ApiException.invalid(
-                              Trial.TEXT, "is missing: add it, or first and second for a pair"))
+                  .orElseThrow(() ->
+                      ApiException.invalid(
+                          Trial.TEXT, "is missing: add it, or first and second for a pair"))
               : fields.required(Trial.TEXT, Fields::text);
       case PAIR ->
           new TextPair(
@@ -123,17 +122,14 @@ final class ServedPredictor implements ServedModel {
         answers[i] = AnswerFields.of(new Prediction.Unanswered(String.valueOf(e.getMessage())), "");
       }
     }
-    readable.forEach(
-        (input, values) -> {
-          Iterator<Prediction> found =
-              predictor(input).predictAll(List.copyOf(values.values())).iterator();
-          values.forEach(
-              (i, value) -> {
-                ObjectNode answer =
-                    AnswerFields.of(found.next(), value instanceof String text ? text : "");
-                answers[i] = input == Input.ROW ? answer : keys.get(i).noteOthers(answer);
-              });
-        });
+    readable.forEach((input, values) -> {
+      Iterator<Prediction> found =
+          predictor(input).predictAll(List.copyOf(values.values())).iterator();
+      values.forEach((i, value) -> {
+        ObjectNode answer = AnswerFields.of(found.next(), value instanceof String text ? text : "");
+        answers[i] = input == Input.ROW ? answer : keys.get(i).noteOthers(answer);
+      });
+    });
     return List.of(answers);
   }
 

@@ -112,14 +112,13 @@ public record Recipe(
     if (rows.stream().map(Row::name).distinct().count() < rows.size()) {
       throw new IllegalArgumentException("rows has a name twice: give each row its own");
     }
-    files.forEach(
-        (name, sha256) -> {
-          Checks.required("files." + name, sha256);
-          Checks.digest("files." + name, sha256, "a file's SHA-256");
-          if (!name.matches("\\w[\\w.-]*")) {
-            throw new IllegalArgumentException("files has " + name + ", which is no file's name");
-          }
-        });
+    files.forEach((name, sha256) -> {
+      Checks.required("files." + name, sha256);
+      Checks.digest("files." + name, sha256, "a file's SHA-256");
+      if (!name.matches("\\w[\\w.-]*")) {
+        throw new IllegalArgumentException("files has " + name + ", which is no file's name");
+      }
+    });
   }
 
   private static List<String> words(List<String> options) {

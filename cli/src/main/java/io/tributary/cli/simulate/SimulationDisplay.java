@@ -241,15 +241,13 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     out.printf(format, Stream.concat(Stream.of("site", "all"), heads.stream()).toArray());
     deal.sites().entrySet().stream()
         .limit(SHOWN_SITES)
-        .forEach(
-            site ->
-                out.printf(
-                    format,
-                    Stream.concat(
-                            Stream.of(
-                                site.getKey(), site.getValue().stream().mapToInt(n -> n).sum()),
-                            site.getValue().stream())
-                        .toArray()));
+        .forEach(site ->
+            out.printf(
+                format,
+                Stream.concat(
+                        Stream.of(site.getKey(), site.getValue().stream().mapToInt(n -> n).sum()),
+                        site.getValue().stream())
+                    .toArray()));
     if (deal.sites().size() > SHOWN_SITES) {
       out.println("... and " + (deal.sites().size() - SHOWN_SITES) + " more");
     }

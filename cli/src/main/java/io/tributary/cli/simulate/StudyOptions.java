@@ -64,12 +64,11 @@ public final class StudyOptions {
       throws IOException {
     List<Study.Setting> parsed =
         settings.stream()
-            .map(
-                each ->
-                    new Study.Setting(
-                        each.name(),
-                        each.set(),
-                        SimulateCommand.of(each.options()).scenario().spelling(each.options())))
+            .map(each ->
+                new Study.Setting(
+                    each.name(),
+                    each.set(),
+                    SimulateCommand.of(each.options()).scenario().spelling(each.options())))
             .toList();
     Usage.require(
         (workers == null && !planOnly) || parsed.get(0).scenario().cluster().isEmpty(),

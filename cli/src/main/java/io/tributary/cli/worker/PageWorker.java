@@ -43,9 +43,8 @@ public final class PageWorker {
   /** Lets a coordinator start workers by the launcher of this installation, if there is one. */
   public static void serve(CoordinatorServer server) {
     Distribution.find()
-        .ifPresent(
-            distribution ->
-                server.delegateTo(() -> command(distribution), hasTextEngines(distribution)));
+        .ifPresent(distribution ->
+            server.delegateTo(() -> command(distribution), hasTextEngines(distribution)));
   }
 
   private static ProcessBuilder command(Path distribution) {

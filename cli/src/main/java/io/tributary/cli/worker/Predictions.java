@@ -78,10 +78,9 @@ final class Predictions {
     } else if (prediction instanceof Prediction.Entities all) {
       List<TrialAnswer.Score> found =
           all.entities().stream()
-              .map(
-                  each ->
-                      new TrialAnswer.Score(
-                          each.text() + " (" + each.label() + ")", each.probability()))
+              .map(each ->
+                  new TrialAnswer.Score(
+                      each.text() + " (" + each.label() + ")", each.probability()))
               .toList();
       return new TrialAnswer(
           found.size() + (found.size() == 1 ? " entity" : " entities"), found, note);

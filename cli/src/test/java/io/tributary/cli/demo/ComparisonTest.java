@@ -45,12 +45,12 @@ class ComparisonTest {
     JobSpec job =
         JobSpec.fromYaml(
                 """
-        name: a
-        rounds: 2
-        model: {vocabulary-size: 256, width: 8, layers: 1, heads: 2, feed-forward-width: 8, context-length: 8}
-        local: {optimizer: sgd, learning-rate: 0.1, batch-size: 4, steps: 3}
-        round: {cohort: 3}
-        """)
+                name: a
+                rounds: 2
+                model: {vocabulary-size: 256, width: 8, layers: 1, heads: 2, feed-forward-width: 8, context-length: 8}
+                local: {optimizer: sgd, learning-rate: 0.1, batch-size: 4, steps: 3}
+                round: {cohort: 3}
+                """)
             .withMasks();
     Map<String, byte[]> texts = new TreeMap<>();
     List.of("east", "north", "southwest")

@@ -90,10 +90,9 @@ class DoctorCommandTest {
   @Test
   void aBackendThatCannotStartIsExplainedBesideAllElse() {
     Ran ran =
-        run(
-            () -> {
-              throw new IllegalStateException("CUDA is not there");
-            });
+        run(() -> {
+          throw new IllegalStateException("CUDA is not there");
+        });
     assertThat(ran.exitCode()).isEqualTo(1);
     assertThat(ran.out()).contains("none: CUDA is not there", "java ", "tls", "H100");
   }

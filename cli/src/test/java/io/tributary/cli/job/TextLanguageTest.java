@@ -24,12 +24,11 @@ class TextLanguageTest {
 
   private static Stream<String> mixed(String language, int percent) {
     return IntStream.range(0, 100)
-        .mapToObj(
-            i -> {
-              String[] texts =
-                  REQUESTS.get(i * 37 % 100 < percent ? language : "English").split("\\|", -1);
-              return texts[i % texts.length];
-            });
+        .mapToObj(i -> {
+          String[] texts =
+              REQUESTS.get(i * 37 % 100 < percent ? language : "English").split("\\|", -1);
+          return texts[i % texts.length];
+        });
   }
 
   @ParameterizedTest

@@ -80,23 +80,22 @@ enum FileSchema {
         ConfigReader.readJson(
             ConfigReader.toCanonicalJson(read(shortestFile)), ObjectNode.class, "the file");
     keys(schema)
-        .forEach(
-            (key, node) -> {
-              RecordSchema.allowNull(node);
-              // A data set has the keys of `data`, and groups of the site's own.
-              Row row = rows.get(key);
-              for (String site : List.of("", "data.")) {
-                row = row != null ? row : rows.get(key.replace("datasets.NAME.", site));
-              }
-              if (row == null) {
-                return;
-              }
-              node.put("description", row.description());
-              JsonNode value = filled.at("/" + key.replace('.', '/'));
-              if (value.isValueNode() && !value.isNull() && isConstant(row.byDefault())) {
-                node.set("default", value);
-              }
-            });
+        .forEach((key, node) -> {
+          RecordSchema.allowNull(node);
+          // A data set has the keys of `data`, and groups of the site's own.
+          Row row = rows.get(key);
+          for (String site : List.of("", "data.")) {
+            row = row != null ? row : rows.get(key.replace("datasets.NAME.", site));
+          }
+          if (row == null) {
+            return;
+          }
+          node.put("description", row.description());
+          JsonNode value = filled.at("/" + key.replace('.', '/'));
+          if (value.isValueNode() && !value.isNull() && isConstant(row.byDefault())) {
+            node.set("default", value);
+          }
+        });
     return schema;
   }
 
@@ -144,10 +143,9 @@ enum FileSchema {
     if (schema.path("additionalProperties").has("properties")) {
       below.put("NAME", schema.get("additionalProperties"));
     }
-    below.forEach(
-        (key, node) -> {
-          keys.put(group + key, (ObjectNode) node);
-          collect(group + key + ".", node, keys);
-        });
+    below.forEach((key, node) -> {
+      keys.put(group + key, (ObjectNode) node);
+      collect(group + key + ".", node, keys);
+    });
   }
 }

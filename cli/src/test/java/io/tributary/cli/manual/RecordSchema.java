@@ -65,19 +65,18 @@ final class RecordSchema {
       }
     }
     Kinds.components(group)
-        .forEach(
-            (key, component) -> {
-              ObjectNode value = ofComponent(component);
-              if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
-                allow(schema, value);
-                keys.setAll(value.withObjectProperty("properties"));
-                return;
-              }
-              keys.set(key, value);
-              for (Class<?> kind : Kinds.of(component.getType()).values()) {
-                keys.setAll(ofRecord(kind).withObjectProperty("properties"));
-              }
-            });
+        .forEach((key, component) -> {
+          ObjectNode value = ofComponent(component);
+          if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
+            allow(schema, value);
+            keys.setAll(value.withObjectProperty("properties"));
+            return;
+          }
+          keys.set(key, value);
+          for (Class<?> kind : Kinds.of(component.getType()).values()) {
+            keys.setAll(ofRecord(kind).withObjectProperty("properties"));
+          }
+        });
     return schema;
   }
 

@@ -56,11 +56,10 @@ class LiveLineTest {
   @Test
   void aLogGetsNoLineAfterTheResultsHaveBegun() {
     LiveLine line = new LiveLine(out, out, false, () -> nanos);
-    line.say(
-        () -> {
-          line.end();
-          return Activity.working("running generate");
-        });
+    line.say(() -> {
+      line.end();
+      return Activity.working("running generate");
+    });
     sleep(11_000);
 
     line.tick();
@@ -153,10 +152,9 @@ class LiveLineTest {
       long step = Math.min(8, millis / 5_000);
       long heartbeats = millis / 5_000;
       JobStatus status = training(null, site("north", "training", step));
-      line.say(
-          () ->
-              job.remote(
-                  Optional.of(status), new CoordinatorCore.Presence(List.of("north"), heartbeats)));
+      line.say(() ->
+          job.remote(
+              Optional.of(status), new CoordinatorCore.Presence(List.of("north"), heartbeats)));
       line.tick();
       String now = rows(taken()).get(0);
       assertThat(now)

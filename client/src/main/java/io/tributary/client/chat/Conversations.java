@@ -196,12 +196,11 @@ public final class Conversations {
         IntStream.range(0, sampled)
             .map(i -> (int) ((long) i * count / sampled))
             .filter(examples::isUsable)
-            .mapToObj(
-                index ->
-                    messages(texts.annotated(index)).stream()
-                        .filter(Message::learned)
-                        .flatMapToInt(answer -> encoder.lostCharacters(answer.content()))
-                        .toArray())
+            .mapToObj(index ->
+                messages(texts.annotated(index)).stream()
+                    .filter(Message::learned)
+                    .flatMapToInt(answer -> encoder.lostCharacters(answer.content()))
+                    .toArray())
             .filter(characters -> characters.length > 0)
             .toList();
     List<String> shown =

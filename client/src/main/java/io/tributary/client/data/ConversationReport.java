@@ -36,9 +36,8 @@ public record ConversationReport(
           "%d of %d conversations are cut off at %d tokens (model.context-length); the longest has %d"
               .formatted(cut, count, contextLength, lengths.longest()));
     }
-    leftOut.forEach(
-        (why, number) ->
-            warnings.add("%d of %d conversations are left out: %s".formatted(number, count, why)));
+    leftOut.forEach((why, number) ->
+        warnings.add("%d of %d conversations are left out: %s".formatted(number, count, why)));
     return warnings;
   }
 

@@ -117,15 +117,14 @@ public final class DataReader {
     }
     collector
         .ownLabels()
-        .forEach(
-            (label, count) -> {
-              if (Words.isMissing(source.labelFor(label))) {
-                problems.warn(
-                    SourceKeys.location(source),
-                    "texts with the label %s are left out, unless the job has that class: %d"
-                        .formatted(label, count));
-              }
-            });
+        .forEach((label, count) -> {
+          if (Words.isMissing(source.labelFor(label))) {
+            problems.warn(
+                SourceKeys.location(source),
+                "texts with the label %s are left out, unless the job has that class: %d"
+                    .formatted(label, count));
+          }
+        });
     if (source.chat() == null) {
       warnOfTables(stated, files, problems);
     }
@@ -203,10 +202,8 @@ public final class DataReader {
       source.labels().keySet().stream()
           .filter(own -> !own.isEmpty() && !found.contains(own))
           .filter(own -> !(hasLabelColumns(source) && LabelColumns.mapsToFlag(source, own)))
-          .forEach(
-              own ->
-                  problems.warn(
-                      null, "data.labels maps " + own + " but no text here has that label"));
+          .forEach(own ->
+              problems.warn(null, "data.labels maps " + own + " but no text here has that label"));
     }
   }
 }

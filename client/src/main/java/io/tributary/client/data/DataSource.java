@@ -382,21 +382,20 @@ public record DataSource(
           "data.labels has " + labels.size() + " entries but at most " + MAX_LABELS + " are read");
     }
     Map<String, String> checked = new TreeMap<>();
-    labels.forEach(
-        (own, name) -> {
-          if ((own.isEmpty() ? !emptyCells : own.isBlank()) || name == null || name.isBlank()) {
-            throw new IllegalArgumentException(
-                "data.labels has "
-                    + own
-                    + ": "
-                    + name
-                    + " but must have a label of this site and one of the job's classes");
-          }
-          if (checked.put(own.strip(), name.strip()) != null) {
-            throw new IllegalArgumentException(
-                "data.labels has " + own.strip() + " twice: name each label once");
-          }
-        });
+    labels.forEach((own, name) -> {
+      if ((own.isEmpty() ? !emptyCells : own.isBlank()) || name == null || name.isBlank()) {
+        throw new IllegalArgumentException(
+            "data.labels has "
+                + own
+                + ": "
+                + name
+                + " but must have a label of this site and one of the job's classes");
+      }
+      if (checked.put(own.strip(), name.strip()) != null) {
+        throw new IllegalArgumentException(
+            "data.labels has " + own.strip() + " twice: name each label once");
+      }
+    });
     return Collections.unmodifiableMap(checked);
   }
 

@@ -63,9 +63,8 @@ public final class NumericTable {
     Map<String, Double> ranges = new TreeMap<>();
     table
         .columns()
-        .forEach(
-            column ->
-                ranges.put(column.name(), column.numbers().getMax() - column.numbers().getMin()));
+        .forEach(column ->
+            ranges.put(column.name(), column.numbers().getMax() - column.numbers().getMin()));
     ranges.remove(
         Objects.requireNonNullElse(source.label(), table.names().get(table.names().size() - 1)));
     ranges.keySet().retainAll(Objects.requireNonNullElse(source.features(), table.names()));
@@ -125,13 +124,12 @@ public final class NumericTable {
     IntStream.concat(IntStream.of(columns), IntStream.of(label))
         .mapToObj(c -> table.decisions().doubt(c, table.names().get(c)))
         .flatMap(Optional::stream)
-        .forEach(
-            doubt -> {
-              if (doubt.severity() != DataProblem.Severity.WARNING) {
-                throw DataErrors.failed(doubt.toString(), null);
-              }
-              LOG.warn("{}", doubt);
-            });
+        .forEach(doubt -> {
+          if (doubt.severity() != DataProblem.Severity.WARNING) {
+            throw DataErrors.failed(doubt.toString(), null);
+          }
+          LOG.warn("{}", doubt);
+        });
     float[][] features = new float[rows.length][columns.length];
     String[] labels = IntStream.of(rows).mapToObj(table.texts(label)).toArray(String[]::new);
     double[] targets = IntStream.of(rows).mapToDouble(row -> table.number(row, label)).toArray();

@@ -257,23 +257,21 @@ public final class SiteStatistics {
     return Sketch.of(
         IntStream.range(0, table.rows())
             .filter(row -> !Words.isMissing(texts.apply(row)))
-            .mapToLong(
-                row -> {
-                  float number = table.number(row, column);
-                  return Float.isNaN(number)
-                      ? Records.name(Words.valueKey(texts.apply(row)))
-                      : Float.floatToIntBits(number);
-                }));
+            .mapToLong(row -> {
+              float number = table.number(row, column);
+              return Float.isNaN(number)
+                  ? Records.name(Words.valueKey(texts.apply(row)))
+                  : Float.floatToIntBits(number);
+            }));
   }
 
   private Table readTable(JobSpec job) {
     Table table = Table.ofPersons(source, DataLimits.standard());
     table
         .mistyped(job.data().columns().stream().map(Statistics.Column::name).toList())
-        .forEach(
-            (name, key) -> {
-              throw DataErrors.failed(ColumnEntries.mistyping(name, key), null);
-            });
+        .forEach((name, key) -> {
+          throw DataErrors.failed(ColumnEntries.mistyping(name, key), null);
+        });
     return table;
   }
 
@@ -319,12 +317,11 @@ public final class SiteStatistics {
     Vocabulary values = Vocabulary.ofValues(asked.values());
     Map<String, Long> cells = new TreeMap<>();
     kept.cells()
-        .forEach(
-            (cell, count) -> {
-              if (values.indexOf(cell) >= 0) {
-                cells.merge(asked.values().get(values.indexOf(cell)), count, Long::sum);
-              }
-            });
+        .forEach((cell, count) -> {
+          if (values.indexOf(cell) >= 0) {
+            cells.merge(asked.values().get(values.indexOf(cell)), count, Long::sum);
+          }
+        });
     return Kinds.with(kept, "cells", cells);
   }
 
@@ -404,11 +401,10 @@ public final class SiteStatistics {
         .ifPresent(doubt -> LOG.warn("{}", OneLine.of(doubt.toString(), Integer.MAX_VALUE)));
     float[] cell = new float[1];
     return IntStream.of(reading.usable())
-        .mapToDouble(
-            row -> {
-              reading.read(row, cell);
-              return cell[0];
-            });
+        .mapToDouble(row -> {
+          reading.read(row, cell);
+          return cell[0];
+        });
   }
 
   /** The places of the values among the words. */
@@ -424,11 +420,8 @@ public final class SiteStatistics {
     List<String> meant =
         table.cellsOf(column).words().stream()
             .map(site::renamed)
-            .map(
-                word ->
-                    site.isMissing(word)
-                        ? null
-                        : caseCounts ? Words.key(word) : Words.valueKey(word))
+            .map(word ->
+                site.isMissing(word) ? null : caseCounts ? Words.key(word) : Words.valueKey(word))
             .toList();
     meant.stream().filter(Objects::nonNull).distinct().sorted().forEach(words::add);
     int[] places = meant.stream().mapToInt(words::indexOf).toArray();

@@ -274,11 +274,10 @@ public final class Table {
         IntFunction<String> labels = texts(0);
         recordNames =
             IntStream.range(0, rows)
-                .mapToLong(
-                    row ->
-                        source.person() != null
-                            ? images().get(row).person()
-                            : Records.name(pictures.digest(row) + labels.apply(row)))
+                .mapToLong(row ->
+                    source.person() != null
+                        ? images().get(row).person()
+                        : Records.name(pictures.digest(row) + labels.apply(row)))
                 .toArray();
       }
       return this;
@@ -312,44 +311,41 @@ public final class Table {
             null,
             DamagedRecords.blanked());
     LongStream.Builder hashes = LongStream.builder();
-    table.reader.read(
-        found -> {
-          List<String> all = new ArrayList<>(found);
-          if (keyed) { // whether any line has a key is content
-            known.keySet().stream().filter(name -> !found.contains(name)).forEach(all::add);
+    table.reader.read(found -> {
+      List<String> all = new ArrayList<>(found);
+      if (keyed) { // whether any line has a key is content
+        known.keySet().stream().filter(name -> !found.contains(name)).forEach(all::add);
+      }
+      Rows.Sink<String[]> sink = table.begin(all);
+      table.rules = keyed ? unnamed : table.entries;
+      Map<Integer, Set<String>> kept = new HashMap<>();
+      known.forEach((name, keys) ->
+          kept.computeIfAbsent(table.entries.indexOf(name), at -> new HashSet<>()).addAll(keys));
+      for (int c = 0; c < all.size(); c++) {
+        table.cellsOf(c).keepOnly(kept.getOrDefault(c, Set.of()));
+      }
+      int[] naming =
+          source.person() != null
+              ? new int[] {Rows.column(found, source.person(), "data.person")}
+              : IntStream.range(0, found.size())
+                  .boxed()
+                  .sorted(Comparator.comparing(found::get))
+                  .mapToInt(c -> c)
+                  .toArray();
+      return (file, line, cells) -> {
+        StringBuilder record = new StringBuilder();
+        for (int c : naming) {
+          if (!cells[c].isBlank()) {
+            record.append(found.get(c)).append('\0').append(cells[c].strip()).append('\0');
           }
-          Rows.Sink<String[]> sink = table.begin(all);
-          table.rules = keyed ? unnamed : table.entries;
-          Map<Integer, Set<String>> kept = new HashMap<>();
-          known.forEach(
-              (name, keys) ->
-                  kept.computeIfAbsent(table.entries.indexOf(name), at -> new HashSet<>())
-                      .addAll(keys));
-          for (int c = 0; c < all.size(); c++) {
-            table.cellsOf(c).keepOnly(kept.getOrDefault(c, Set.of()));
-          }
-          int[] naming =
-              source.person() != null
-                  ? new int[] {Rows.column(found, source.person(), "data.person")}
-                  : IntStream.range(0, found.size())
-                      .boxed()
-                      .sorted(Comparator.comparing(found::get))
-                      .mapToInt(c -> c)
-                      .toArray();
-          return (file, line, cells) -> {
-            StringBuilder record = new StringBuilder();
-            for (int c : naming) {
-              if (!cells[c].isBlank()) {
-                record.append(found.get(c)).append('\0').append(cells[c].strip()).append('\0');
-              }
-            }
-            hashes.add(
-                source.person() == null
-                    ? Records.name(record.toString())
-                    : Records.person(cells[naming[0]]));
-            sink.row(file, line, RowReader.fitted(cells, all.size()));
-          };
-        });
+        }
+        hashes.add(
+            source.person() == null
+                ? Records.name(record.toString())
+                : Records.person(cells[naming[0]]));
+        sink.row(file, line, RowReader.fitted(cells, all.size()));
+      };
+    });
     table.damaged.requireMostSound(table.rows);
     table.recordNames = hashes.build().toArray();
     lastColumns = List.of(features, label, dealt);
@@ -361,11 +357,10 @@ public final class Table {
   long[] persons() {
     LongStream.Builder persons = LongStream.builder();
     new TableFiles(source, limits, DamagedRecords.blanked())
-        .read(
-            names -> {
-              int column = Rows.column(names, source.person(), "data.person");
-              return (file, line, cells) -> persons.add(Records.person(cells[column]));
-            });
+        .read(names -> {
+          int column = Rows.column(names, source.person(), "data.person");
+          return (file, line, cells) -> persons.add(Records.person(cells[column]));
+        });
     return persons.build().toArray();
   }
 

@@ -75,10 +75,9 @@ public final class TableColumns {
       Table table, List<AnalysisRules.Variable> inputs, ObjIntConsumer<String> notes) {
     TableReading read = readAll(table, inputs);
     IntStream.range(0, table.rows())
-        .forEach(
-            row ->
-                read.notesOnUnknown(row, TableReading.AS_MISSING)
-                    .forEach(note -> notes.accept(note, row)));
+        .forEach(row ->
+            read.notesOnUnknown(row, TableReading.AS_MISSING)
+                .forEach(note -> notes.accept(note, row)));
     return finiteColumns(read, table);
   }
 

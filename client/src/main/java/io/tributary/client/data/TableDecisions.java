@@ -51,20 +51,17 @@ public final class TableDecisions {
         .cellsOf(column)
         .dates()
         .map(order -> "dates: " + order)
-        .orElseGet(
-            () ->
-                stylesOf(column)
-                    .filter(
-                        style ->
-                            style == NumberStyle.AMBIGUOUS
-                                || (style != NumberStyle.BY_CELL
-                                    && table.cellsOf(column).numbers().getCount() > 0))
-                    .map(
-                        style ->
-                            style == NumberStyle.AMBIGUOUS
-                                ? "ambiguous separator"
-                                : "decimal " + KebabCase.of(style))
-                    .collect(Collectors.joining(" or ")));
+        .orElseGet(() ->
+            stylesOf(column)
+                .filter(style ->
+                    style == NumberStyle.AMBIGUOUS
+                        || (style != NumberStyle.BY_CELL
+                            && table.cellsOf(column).numbers().getCount() > 0))
+                .map(style ->
+                    style == NumberStyle.AMBIGUOUS
+                        ? "ambiguous separator"
+                        : "decimal " + KebabCase.of(style))
+                .collect(Collectors.joining(" or ")));
   }
 
   /** Whether the table as a whole writes one and a half as 1,5. */

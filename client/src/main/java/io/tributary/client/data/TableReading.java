@@ -208,11 +208,10 @@ public final class TableReading {
   /** Returns one of those values for each of some rows. The label follows the features. */
   public double[] column(int[] rows, int place) {
     return IntStream.of(rows)
-        .mapToDouble(
-            row -> {
-              float value = fields[place].value(table.cellAt(row, fields[place].column()));
-              return Float.isNaN(value) ? fields[place].gap() : value;
-            })
+        .mapToDouble(row -> {
+          float value = fields[place].value(table.cellAt(row, fields[place].column()));
+          return Float.isNaN(value) ? fields[place].gap() : value;
+        })
         .toArray();
   }
 
@@ -372,10 +371,8 @@ public final class TableReading {
         .filter(found -> found.isScaledByJob() && usable.length >= TableExamples.LEAST_ROWS)
         .forEach(found -> ranges.put(found.feature().name(), found.scaledRange()));
     Feature.unscaled(ranges)
-        .ifPresent(
-            warning ->
-                problems.add(
-                    new DataProblem(Severity.WARNING, table.source().path(), null, warning)));
+        .ifPresent(warning ->
+            problems.add(new DataProblem(Severity.WARNING, table.source().path(), null, warning)));
     return problems;
   }
 

@@ -76,11 +76,10 @@ public final class TableStream {
             bytes = 0;
           }
         };
-    files.read(
-        names -> {
-          requireUnchanged(names.equals(first.names()));
-          return part;
-        });
+    files.read(names -> {
+      requireUnchanged(names.equals(first.names()));
+      return part;
+    });
     requireUnchanged(part.read == rows());
     part.end();
   }

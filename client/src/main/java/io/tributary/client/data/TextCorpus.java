@@ -103,10 +103,9 @@ public final class TextCorpus {
         && files.stream()
             .filter(file -> FileFormats.hasRows(format(file)))
             .limit(1)
-            .anyMatch(
-                file ->
-                    TextColumns.of(file, format(file), stated).names().stream()
-                        .noneMatch(TextColumns.TEXT::equalsIgnoreCase));
+            .anyMatch(file ->
+                TextColumns.of(file, format(file), stated).names().stream()
+                    .noneMatch(TextColumns.TEXT::equalsIgnoreCase));
   }
 
   /** Whether the text columns have the usual names of a pair. */
@@ -114,12 +113,11 @@ public final class TextCorpus {
     return files.stream()
         .filter(file -> FileFormats.hasRows(format(file)))
         .findFirst()
-        .flatMap(
-            file ->
-                TaskColumns.pairIn(
-                    stated.text() != null
-                        ? stated.text()
-                        : TextColumns.of(file, format(file), stated).names()))
+        .flatMap(file ->
+            TaskColumns.pairIn(
+                stated.text() != null
+                    ? stated.text()
+                    : TextColumns.of(file, format(file), stated).names()))
         .isPresent();
   }
 
@@ -142,10 +140,9 @@ public final class TextCorpus {
     Vocabulary known = Vocabulary.ofValues(classes);
     return files.stream()
         .map(root::relativize)
-        .allMatch(
-            file ->
-                file.getNameCount() > level + 1
-                    && known.contains(stated.labelFor(file.getName(level).toString())));
+        .allMatch(file ->
+            file.getNameCount() > level + 1
+                && known.contains(stated.labelFor(file.getName(level).toString())));
   }
 
   /** The files and folders at the top of the directory, or the one file. */
@@ -253,13 +250,12 @@ public final class TextCorpus {
       }
     }
     SortedMap<String, TextDataset> joined = new TreeMap<>();
-    read.forEach(
-        (site, own) ->
-            joined.put(
-                site,
-                classes.isEmpty()
-                    ? TextDatasets.concat(own)
-                    : TextDatasets.withClasses(TextDatasets.concat(own), classes)));
+    read.forEach((site, own) ->
+        joined.put(
+            site,
+            classes.isEmpty()
+                ? TextDatasets.concat(own)
+                : TextDatasets.withClasses(TextDatasets.concat(own), classes)));
     return joined;
   }
 

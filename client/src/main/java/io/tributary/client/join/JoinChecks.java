@@ -124,12 +124,11 @@ final class JoinChecks {
                           .map(TableReport.Column::name)
                           .collect(Collectors.joining(", ")))));
       ImageColumns.of(config.data())
-          .ifPresent(
-              found ->
-                  listener.found(
-                      "columns",
-                      "taken as a table: for a job on its images, join with --image %s, or state data.image, data.label and data.person in client.yaml"
-                          .formatted(OneLine.of(found.image()))));
+          .ifPresent(found ->
+              listener.found(
+                  "columns",
+                  "taken as a table: for a job on its images, join with --image %s, or state data.image, data.label and data.person in client.yaml"
+                      .formatted(OneLine.of(found.image()))));
       if (table.columns().stream().anyMatch(column -> column.name().equals(TextColumns.TEXT))) {
         listener.found(
             "columns",
@@ -138,10 +137,9 @@ final class JoinChecks {
       return;
     }
     TrainingEngine.missingLibrary()
-        .ifPresent(
-            why -> {
-              throw failed(why);
-            });
+        .ifPresent(why -> {
+          throw failed(why);
+        });
     DataReport texts = DataReport.of(config, null);
     if (texts.worst() == DataProblem.Severity.UNREADABLE) {
       listener.unreadable(texts);

@@ -74,16 +74,15 @@ public record Link(
     AtomicReference<Tls> tls = new AtomicReference<>();
     try (WireClient wire = new WireClient(Clock.systemUTC())) {
       return wire.ask(route, context, request, session -> tls.set(Tls.of(session)))
-          .handle(
-              (answer, failure) ->
-                  new Link(
-                      tls.get(),
-                      answer,
-                      answer == null
-                          ? null
-                          : Duration.between(
-                              Instant.ofEpochMilli(answer.getNowMillis()), Instant.now()),
-                      (WireConnectException) failure))
+          .handle((answer, failure) ->
+              new Link(
+                  tls.get(),
+                  answer,
+                  answer == null
+                      ? null
+                      : Duration.between(
+                          Instant.ofEpochMilli(answer.getNowMillis()), Instant.now()),
+                  (WireConnectException) failure))
           .join();
     }
   }

@@ -55,22 +55,19 @@ final class SiteFile {
           "--data is missing: name this site's table, or a directory of its texts. If its own trainers load the data, give only --trainers, or --own-trainer for a Java program");
     }
 
-    return Require.checked(
-        () ->
-            SiteConfig.builder()
-                .coordinator(
-                    coordinator(route, request.proxy() == null ? route.proxy() : request.proxy()))
-                .tls(
-                    Kinds.with(
-                        SiteConfig.Tls.in(directory),
-                        "require-post-quantum",
-                        request.postQuantum()))
-                .home(directory.resolve("home").toString())
-                .data(data())
-                .training(new SiteTraining(null, request.threads()))
-                .trainers(request.trainers())
-                .policy(SitePolicy.builder().approval(approval()).build())
-                .build());
+    return Require.checked(() ->
+        SiteConfig.builder()
+            .coordinator(
+                coordinator(route, request.proxy() == null ? route.proxy() : request.proxy()))
+            .tls(
+                Kinds.with(
+                    SiteConfig.Tls.in(directory), "require-post-quantum", request.postQuantum()))
+            .home(directory.resolve("home").toString())
+            .data(data())
+            .training(new SiteTraining(null, request.threads()))
+            .trainers(request.trainers())
+            .policy(SitePolicy.builder().approval(approval()).build())
+            .build());
   }
 
   /** How a site's file states a route. */
@@ -118,18 +115,15 @@ final class SiteFile {
       return stated;
     }
     Optional<DataSource> texts = TextColumns.detect(stated);
-    texts.ifPresent(
-        found ->
-            listener.found(
-                "columns",
-                found.text() == null
-                    ? "taken as words with tags: client.yaml gets data.format: conll"
-                    : "taken as texts: client.yaml gets data.text: %s and %s"
-                        .formatted(
-                            String.join(", ", found.text()),
-                            found.label() == null
-                                ? "no data.label"
-                                : "data.label: " + found.label())));
+    texts.ifPresent(found ->
+        listener.found(
+            "columns",
+            found.text() == null
+                ? "taken as words with tags: client.yaml gets data.format: conll"
+                : "taken as texts: client.yaml gets data.text: %s and %s"
+                    .formatted(
+                        String.join(", ", found.text()),
+                        found.label() == null ? "no data.label" : "data.label: " + found.label())));
     return texts.orElse(stated);
   }
 
@@ -151,9 +145,8 @@ final class SiteFile {
         file, "data.path", request.data() == null ? null : absolute(request.data()), kept.path());
     request
         .dataKeys()
-        .forEach(
-            (key, value) ->
-                requireSame(file, "data." + key, value, Kinds.parameters(kept).get(key)));
+        .forEach((key, value) ->
+            requireSame(file, "data." + key, value, Kinds.parameters(kept).get(key)));
     if (!config.trainers().containsAll(request.trainers())) {
       throw refused(
           "trainers in %s differ from those of --trainers: change the file, or leave the option out. Nothing was changed"

@@ -67,17 +67,15 @@ public final class ChatRequest {
   /** Adds an earlier answer with its calls. Its content may be empty. */
   public ChatRequest assistant(String content, List<ChatReply.ToolCall> calls) {
     List<ToolCall> read =
-        Require.checked(
-            () ->
-                calls.stream()
-                    .map(
-                        call ->
-                            ToolCall.of(
-                                Json.MAPPER
-                                    .createObjectNode()
-                                    .put("name", call.name())
-                                    .put("arguments", call.arguments())))
-                    .toList());
+        Require.checked(() ->
+            calls.stream()
+                .map(call ->
+                    ToolCall.of(
+                        Json.MAPPER
+                            .createObjectNode()
+                            .put("name", call.name())
+                            .put("arguments", call.arguments())))
+                .toList());
     return adding(new Message(Message.Role.ASSISTANT, content, true, read, List.of()));
   }
 
@@ -104,21 +102,19 @@ public final class ChatRequest {
 
   /** Ends the answer after its first call. */
   public ChatRequest singleCall() {
-    return with(
-        copy ->
-            copy.rules = new AnswerRules(rules.schema(), rules.requiresCall(), rules.tool(), true));
+    return with(copy ->
+        copy.rules = new AnswerRules(rules.schema(), rules.requiresCall(), rules.tool(), true));
   }
 
   /** Binds the answer's text to a JSON Schema. The model does not see it. */
   public ChatRequest schema(String json) {
-    return with(
-        copy ->
-            copy.rules =
-                new AnswerRules(
-                    Optional.of(JsonSchema.parse(json)),
-                    rules.requiresCall(),
-                    rules.tool(),
-                    rules.singleCall()));
+    return with(copy ->
+        copy.rules =
+            new AnswerRules(
+                Optional.of(JsonSchema.parse(json)),
+                rules.requiresCall(),
+                rules.tool(),
+                rules.singleCall()));
   }
 
   /** Limits the answer's length. It also ends when the model's context is full. */
@@ -128,11 +124,10 @@ public final class ChatRequest {
 
   /** Ends the answer before the first of these texts. */
   public ChatRequest stop(List<String> texts) {
-    return with(
-        copy ->
-            copy.stops =
-                new StopSequences(
-                    texts.stream().map(each -> each.getBytes(StandardCharsets.UTF_8)).toList()));
+    return with(copy ->
+        copy.stops =
+            new StopSequences(
+                texts.stream().map(each -> each.getBytes(StandardCharsets.UTF_8)).toList()));
   }
 
   /** Draws tokens, with the logits divided by this. With 0, it takes the likeliest. */
@@ -180,11 +175,10 @@ public final class ChatRequest {
     copy.repetitionPenalty = repetitionPenalty;
     copy.seed = seed;
     var unusedButChecked =
-        Require.checked(
-            () -> {
-              change.accept(copy);
-              return copy.query();
-            });
+        Require.checked(() -> {
+          change.accept(copy);
+          return copy.query();
+        });
     return copy;
   }
 

@@ -23,13 +23,12 @@ public final class ChatStream implements AutoCloseable {
    */
   public ChatReply forEach(Consumer<String> pieces) {
     try {
-      return MissingLibraries.explained(
-          () -> {
-            for (var piece = answer.nextText(); piece.isPresent(); piece = answer.nextText()) {
-              pieces.accept(piece.get());
-            }
-            return whole();
-          });
+      return MissingLibraries.explained(() -> {
+        for (var piece = answer.nextText(); piece.isPresent(); piece = answer.nextText()) {
+          pieces.accept(piece.get());
+        }
+        return whole();
+      });
     } finally {
       close();
     }

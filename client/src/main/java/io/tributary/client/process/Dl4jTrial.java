@@ -75,14 +75,13 @@ final class Dl4jTrial {
   }
 
   static TrialResult run(OptionalInt gpu, Part part) {
-    return TrialResult.of(
-        () -> {
-          try (ScratchDirectory scratch = ScratchDirectory.create("trial")) {
-            ProcessBuilder java = new ProcessBuilder(command(scratch.path(), part));
-            gpu.ifPresent(index -> showOnly(index, java.environment()));
-            return answer(java, scratch, LIMIT);
-          }
-        });
+    return TrialResult.of(() -> {
+      try (ScratchDirectory scratch = ScratchDirectory.create("trial")) {
+        ProcessBuilder java = new ProcessBuilder(command(scratch.path(), part));
+        gpu.ifPresent(index -> showOnly(index, java.environment()));
+        return answer(java, scratch, LIMIT);
+      }
+    });
   }
 
   private static List<String> command(Path scratch, Part part) {

@@ -407,41 +407,37 @@ public final class ProcessTrainer implements LocalTrainer {
   }
 
   private LocalPlan planned(JobSpec job, @Nullable String runSecret, TaskControl control) {
-    return guarded(
-        () -> {
-          running(control);
-          planned = null; // a process that refuses may have replaced its data all the same
-          ChildMessage.Planned said =
-              ask(
-                  ParentMessage.plan(
-                      job,
-                      site,
-                      batches == null ? null : batches.plan(exchange),
-                      runSecret == null ? freshSecret() : runSecret),
-                  "planned",
-                  ChildMessage::planned,
-                  limits.startMillis(),
-                  Long.MAX_VALUE, // one limit, not two that race
-                  control);
-          if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
-            throw new TaskRefusedException(
-                "its trainer does not add the noise of --partition noise:S, as docs/design/trainer-protocol.md asks");
-          }
-          if (job.correctsExternally() && !Boolean.TRUE.equals(said.corrects())) {
-            throw new TaskRefusedException(
-                "algorithm.name is %s but this site's trainer does not correct its gradients: use a PyTorch trainer with the installed Python package, or see docs/design/trainer-protocol.md"
-                    .formatted(job.algorithmUsed().name()));
-          }
-          planned = job;
-          plannedRunSecret = runSecret;
-          plan =
-              new LocalPlan(
-                  said.examples(),
-                  said.steps(),
-                  said.heldOut(),
-                  Boolean.TRUE.equals(said.opaque()));
-          return plan;
-        });
+    return guarded(() -> {
+      running(control);
+      planned = null; // a process that refuses may have replaced its data all the same
+      ChildMessage.Planned said =
+          ask(
+              ParentMessage.plan(
+                  job,
+                  site,
+                  batches == null ? null : batches.plan(exchange),
+                  runSecret == null ? freshSecret() : runSecret),
+              "planned",
+              ChildMessage::planned,
+              limits.startMillis(),
+              Long.MAX_VALUE, // one limit, not two that race
+              control);
+      if (site != null && site.noise() != null && !Boolean.TRUE.equals(said.noisy())) {
+        throw new TaskRefusedException(
+            "its trainer does not add the noise of --partition noise:S, as docs/design/trainer-protocol.md asks");
+      }
+      if (job.correctsExternally() && !Boolean.TRUE.equals(said.corrects())) {
+        throw new TaskRefusedException(
+            "algorithm.name is %s but this site's trainer does not correct its gradients: use a PyTorch trainer with the installed Python package, or see docs/design/trainer-protocol.md"
+                .formatted(job.algorithmUsed().name()));
+      }
+      planned = job;
+      plannedRunSecret = runSecret;
+      plan =
+          new LocalPlan(
+              said.examples(), said.steps(), said.heldOut(), Boolean.TRUE.equals(said.opaque()));
+      return plan;
+    });
   }
 
   /** A process that has greeted. */

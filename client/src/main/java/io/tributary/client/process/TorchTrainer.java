@@ -233,10 +233,9 @@ public final class TorchTrainer implements LocalTrainer {
       JobOutline.of(model)
           .toTrain(PretrainedEngines.expected(rules, model, BackendKind.ofProcess()))
           .objection()
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
+          .ifPresent(why -> {
+            throw new TaskRefusedException(why);
+          });
       return;
     }
     boolean needsEngine = !job.asksStatistics() && !(job.modelConfig() instanceof ExternalConfig);

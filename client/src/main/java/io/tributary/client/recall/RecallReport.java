@@ -91,12 +91,11 @@ public record RecallReport(
         (n, k) -> logFactorial[n] - logFactorial[k] - logFactorial[n - k];
     int all = hits + otherHits;
     return IntStream.rangeClosed(hits, Math.min(all, size))
-        .mapToDouble(
-            k ->
-                Math.exp(
-                    logChoose.applyAsDouble(size, k)
-                        + logChoose.applyAsDouble(otherSize, all - k)
-                        - logChoose.applyAsDouble(size + otherSize, all)))
+        .mapToDouble(k ->
+            Math.exp(
+                logChoose.applyAsDouble(size, k)
+                    + logChoose.applyAsDouble(otherSize, all - k)
+                    - logChoose.applyAsDouble(size + otherSize, all)))
         .sum();
   }
 

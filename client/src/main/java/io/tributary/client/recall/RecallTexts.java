@@ -111,12 +111,11 @@ public final class RecallTexts {
                     i -> key(example(job.model().textConfig(), batch -> trained.fill(i, batch, 0))))
                 .collect(Collectors.toSet());
         pieces(job, data, "the site's data", warnings)
-            .forEach(
-                piece ->
-                    (keys.contains(key(example(job.model().textConfig(), piece.writer)))
-                            ? training
-                            : validation)
-                        .add(piece));
+            .forEach(piece ->
+                (keys.contains(key(example(job.model().textConfig(), piece.writer)))
+                        ? training
+                        : validation)
+                    .add(piece));
       } else {
         SplitExamples split = (SplitExamples) trainer.examples(job);
         cut(job, data, split::heldOutWithin, training, validation);

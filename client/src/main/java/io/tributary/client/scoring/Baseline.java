@@ -97,10 +97,9 @@ public final class Baseline {
         new SiteName("pooled"),
         sites,
         examplesByRound.stream()
-            .map(
-                examples ->
-                    local.withSteps(
-                        Math.toIntExact((examples + local.batchSize() - 1) / local.batchSize())))
+            .map(examples ->
+                local.withSteps(
+                    Math.toIntExact((examples + local.batchSize() - 1) / local.batchSize())))
             .toList(),
         1);
   }

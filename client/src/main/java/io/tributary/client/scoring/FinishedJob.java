@@ -88,12 +88,11 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
             .map(JobSpec::fromJson)
             .filter(ran -> stated == null || isOfFile(ran, stated))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "%s the job that the signed log of %s names: ask the operator for the job as its report prints it, and name that file by --job"
-                            .formatted(
-                                stated == null ? "this site has not kept" : "--job is not", name)));
+            .orElseThrow(() ->
+                UserErrorException.usage(
+                    "%s the job that the signed log of %s names: ask the operator for the job as its report prints it, and name that file by --job"
+                        .formatted(
+                            stated == null ? "this site has not kept" : "--job is not", name)));
     // The log of a solved head also has an entry for each exchange.
     int rounds = Math.min(job.rounds(), log.size() - 1);
     return new FinishedJob(job, new ModelDirectory(model), rounds, log.get(0).publishedAt());

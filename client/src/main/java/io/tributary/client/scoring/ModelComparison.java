@@ -63,9 +63,8 @@ public record ModelComparison(
     }
     Map<String, Map<String, Object>> sites = new TreeMap<>();
     alone.forEach((site, model) -> sites.put(site, model.fields()));
-    onOwnRecords.forEach(
-        (site, model) ->
-            Objects.requireNonNull(sites.get(site)).put("onOwnRecords", model.fields()));
+    onOwnRecords.forEach((site, model) ->
+        Objects.requireNonNull(sites.get(site)).put("onOwnRecords", model.fields()));
     json.put("alone", pooled == null ? sites.get(alone.firstKey()) : sites);
     return json;
   }
@@ -90,20 +89,19 @@ public record ModelComparison(
 
   private Optional<Sheet.Table> answersBySite() {
     List<List<Object>> rows = new ArrayList<>();
-    onOwnRecords.forEach(
-        (site, model) -> {
-          Estimate own = model.scores().get(Metric.ANSWER_ACCURACY);
-          Difference gain = model.differences().get(Metric.ANSWER_ACCURACY);
-          if (own != null && gain != null) {
-            rows.add(
-                List.of(
-                    site,
-                    model.records(),
-                    figure(own.value() + gain.estimate().value()),
-                    figure(own.value()),
-                    model.verdict(gain)));
-          }
-        });
+    onOwnRecords.forEach((site, model) -> {
+      Estimate own = model.scores().get(Metric.ANSWER_ACCURACY);
+      Difference gain = model.differences().get(Metric.ANSWER_ACCURACY);
+      if (own != null && gain != null) {
+        rows.add(
+            List.of(
+                site,
+                model.records(),
+                figure(own.value() + gain.estimate().value()),
+                figure(own.value()),
+                model.verdict(gain)));
+      }
+    });
     return rows.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -148,28 +146,27 @@ public record ModelComparison(
   private Sheet.Table table(String title, Map<String, ComparedModel> models) {
     List<List<Object>> rows = new ArrayList<>();
     for (Metric metric : federated.scores().keySet()) {
-      models.forEach(
-          (name, model) -> {
-            Estimate score = model.scores().get(metric);
-            Difference difference = model.differences().get(metric);
-            List<Object> row =
-                new ArrayList<>(
-                    List.of(
-                        name,
-                        model.examples() == null ? "" : model.examples(),
-                        metric.toString(),
-                        score == null
-                            ? model.scores().isEmpty() ? "diverged" : "too few cases"
-                            : figure(score.value())));
-            row.addAll(
-                difference == null
-                    ? List.of("", "", "")
-                    : List.of(
-                        difference.estimate().signed(),
-                        new Sheet.Figure(difference.p(), difference.pText()),
-                        model.verdict(difference)));
-            rows.add(row);
-          });
+      models.forEach((name, model) -> {
+        Estimate score = model.scores().get(metric);
+        Difference difference = model.differences().get(metric);
+        List<Object> row =
+            new ArrayList<>(
+                List.of(
+                    name,
+                    model.examples() == null ? "" : model.examples(),
+                    metric.toString(),
+                    score == null
+                        ? model.scores().isEmpty() ? "diverged" : "too few cases"
+                        : figure(score.value())));
+        row.addAll(
+            difference == null
+                ? List.of("", "", "")
+                : List.of(
+                    difference.estimate().signed(),
+                    new Sheet.Figure(difference.p(), difference.pText()),
+                    model.verdict(difference)));
+        rows.add(row);
+      });
     }
     return new Sheet.Table(
         title,
@@ -187,23 +184,22 @@ public record ModelComparison(
   private ForestPlot plot(Metric metric, String scoredOn) {
     List<ForestPlot.Row> rows = new ArrayList<>();
     models()
-        .forEach(
-            (name, model) -> {
-              Difference difference = model.differences().get(metric);
-              if (difference != null) {
-                Estimate estimate = difference.estimate();
-                Interval drawn =
-                    Objects.requireNonNullElse(
-                        estimate.interval(), new Interval(estimate.value(), estimate.value()));
-                rows.add(
-                    new ForestPlot.Row(
-                        name,
-                        estimate.value(),
-                        drawn.lower(),
-                        drawn.upper(),
-                        estimate.signed() + ", " + model.verdict(difference)));
-              }
-            });
+        .forEach((name, model) -> {
+          Difference difference = model.differences().get(metric);
+          if (difference != null) {
+            Estimate estimate = difference.estimate();
+            Interval drawn =
+                Objects.requireNonNullElse(
+                    estimate.interval(), new Interval(estimate.value(), estimate.value()));
+            rows.add(
+                new ForestPlot.Row(
+                    name,
+                    estimate.value(),
+                    drawn.lower(),
+                    drawn.upper(),
+                    estimate.signed() + ", " + model.verdict(difference)));
+          }
+        });
     return new ForestPlot(
         "Was it worth joining? By %s, on %d %s".formatted(metric, records, scoredOn),
         "federated %s minus the other model's; the federation is better to the %s"
@@ -298,23 +294,21 @@ public record ModelComparison(
 
   private String bySite(Metric metric, Map<String, ComparedModel> models) {
     Map<String, List<String>> sites = new TreeMap<>();
-    models.forEach(
-        (site, model) -> {
-          Difference difference = model.differences().get(metric);
-          sites
-              .computeIfAbsent(
-                  difference == null ? "not compared" : model.verdict(difference),
-                  any -> new ArrayList<>())
-              .add(site);
-        });
+    models.forEach((site, model) -> {
+      Difference difference = model.differences().get(metric);
+      sites
+          .computeIfAbsent(
+              difference == null ? "not compared" : model.verdict(difference),
+              any -> new ArrayList<>())
+          .add(site);
+    });
     return sites.entrySet().stream()
-        .map(
-            each ->
-                each.getKey()
-                    + " at "
-                    + (each.getValue().size() > MAX_NAMED_SITES
-                        ? each.getValue().size() + " sites"
-                        : String.join(", ", each.getValue())))
+        .map(each ->
+            each.getKey()
+                + " at "
+                + (each.getValue().size() > MAX_NAMED_SITES
+                    ? each.getValue().size() + " sites"
+                    : String.join(", ", each.getValue())))
         .collect(Collectors.joining("; "));
   }
 }

@@ -52,11 +52,10 @@ final class SubgroupScores {
     this.types = types;
     List<Boolean> classes = withCasesAndOthers(whole);
     Map<String, ScoredRecords> split = subgroups.split(whole);
-    split.forEach(
-        (name, part) -> {
-          progress.at("scoring subgroup", groups.size() + 1L, split.size());
-          groups.add(group(name, part, classes));
-        });
+    split.forEach((name, part) -> {
+      progress.at("scoring subgroup", groups.size() + 1L, split.size());
+      groups.add(group(name, part, classes));
+    });
   }
 
   private Group group(String name, ScoredRecords part, List<Boolean> classesOfWhole) {
@@ -135,14 +134,13 @@ final class SubgroupScores {
     columns.put(main.toString(), group -> score(group, main).map(Estimate::text).orElse("-"));
     (ranked ? Stream.of(Metric.AVERAGE_PRECISION, Metric.BRIER, first) : Stream.of(Metric.LOSS))
         .filter(metric -> metric != main)
-        .forEach(
-            metric ->
-                columns.put(
-                    metric.toString(),
-                    group ->
-                        score(group, metric)
-                            .map(score -> new Estimate(score.value(), null).text())
-                            .orElse("-")));
+        .forEach(metric ->
+            columns.put(
+                metric.toString(),
+                group ->
+                    score(group, metric)
+                        .map(score -> new Estimate(score.value(), null).text())
+                        .orElse("-")));
     if (whole.canCompare(Metric.ANSWER_ACCURACY)) {
       columns.put(
           Metric.ANSWER_ACCURACY.toString(),

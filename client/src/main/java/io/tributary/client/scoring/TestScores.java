@@ -275,13 +275,12 @@ public final class TestScores {
   /** The tables, and how to read them. */
   public String text() {
     List<List<Object>> rows = new ArrayList<>();
-    scores.forEach(
-        (metric, score) ->
-            rows.add(
-                Sheet.row(
-                    metric == Metric.ACCURACY && types.isEmpty() ? "token accuracy" : metric,
-                    score.text(),
-                    Optional.ofNullable(baseScores.get(metric)).map(Estimate::text).orElse("-"))));
+    scores.forEach((metric, score) ->
+        rows.add(
+            Sheet.row(
+                metric == Metric.ACCURACY && types.isEmpty() ? "token accuracy" : metric,
+                score.text(),
+                Optional.ofNullable(baseScores.get(metric)).map(Estimate::text).orElse("-"))));
     int columns = base == null ? 2 : 3;
     List<Sheet.Section> sections = new ArrayList<>();
     sections.add(
@@ -302,17 +301,16 @@ public final class TestScores {
               List.of("class", "support", "precision", "recall", "F1", "AUC", "average precision")
                   .subList(0, shown),
               byClass.stream()
-                  .map(
-                      each ->
-                          Sheet.row(
-                                  each.name(),
-                                  each.support(),
-                                  Scores.shown(each.precision(), null),
-                                  Scores.shown(each.recall(), null),
-                                  Scores.shown(each.f1(), null),
-                                  Scores.shown(each.auc(), null),
-                                  Scores.shown(each.averagePrecision(), null))
-                              .subList(0, shown))
+                  .map(each ->
+                      Sheet.row(
+                              each.name(),
+                              each.support(),
+                              Scores.shown(each.precision(), null),
+                              Scores.shown(each.recall(), null),
+                              Scores.shown(each.f1(), null),
+                              Scores.shown(each.auc(), null),
+                              Scores.shown(each.averagePrecision(), null))
+                          .subList(0, shown))
                   .toList()));
     }
     if (report != null) {
@@ -378,19 +376,16 @@ public final class TestScores {
         if (threshold.isEmpty()) {
           model
               .bestThreshold(types.size())
-              .filter(
-                  best ->
-                      model.at(Optional.of(best)).score(Metric.F1).value()
-                          > model.score(Metric.F1).value())
-              .ifPresent(
-                  best ->
-                      lines.add(
-                          "`predict --threshold %s` would have an F1 of %s here. That is optimistic, since this data chose it."
-                              .formatted(
-                                  best,
-                                  Scores.shown(
-                                      model.at(Optional.of(best)).score(Metric.F1).value(),
-                                      null))));
+              .filter(best ->
+                  model.at(Optional.of(best)).score(Metric.F1).value()
+                      > model.score(Metric.F1).value())
+              .ifPresent(best ->
+                  lines.add(
+                      "`predict --threshold %s` would have an F1 of %s here. That is optimistic, since this data chose it."
+                          .formatted(
+                              best,
+                              Scores.shown(
+                                  model.at(Optional.of(best)).score(Metric.F1).value(), null))));
         }
         if (scores.containsKey(Metric.AUC)) {
           lines.add(
@@ -409,11 +404,10 @@ public final class TestScores {
     }
     model
         .rightAnswers()
-        .ifPresent(
-            answers ->
-                lines.add(
-                    "Answer accuracy counts the %s of %s answers in which every token is the likeliest. Free text can be right with different wording, so judge it by generated answers."
-                        .formatted(answers.right(), answers.total())));
+        .ifPresent(answers ->
+            lines.add(
+                "Answer accuracy counts the %s of %s answers in which every token is the likeliest. Free text can be right with different wording, so judge it by generated answers."
+                    .formatted(answers.right(), answers.total())));
     List<String> absent = absentClasses();
     if (!absent.isEmpty()) {
       lines.add(
@@ -438,11 +432,10 @@ public final class TestScores {
           "Confusion matrix: a row for each true class, a column for each answer",
           Stream.concat(Stream.of(""), types.stream()).toList(),
           IntStream.range(0, types.size())
-              .mapToObj(
-                  label ->
-                      Stream.<Object>concat(
-                              Stream.of(types.get(label)), IntStream.of(matrix[label]).boxed())
-                          .toList())
+              .mapToObj(label ->
+                  Stream.<Object>concat(
+                          Stream.of(types.get(label)), IntStream.of(matrix[label]).boxed())
+                      .toList())
               .toList());
     }
     return new Sheet.Table(
@@ -453,12 +446,11 @@ public final class TestScores {
             .map(ScoredExample.Choice.class::cast)
             .filter(choice -> choice.right() == 0)
             .sorted(Comparator.comparingInt(choice -> -matrix[choice.label()][choice.answer()]))
-            .map(
-                choice ->
-                    Sheet.row(
-                        types.get(choice.label()),
-                        types.get(choice.answer()),
-                        matrix[choice.label()][choice.answer()]))
+            .map(choice ->
+                Sheet.row(
+                    types.get(choice.label()),
+                    types.get(choice.answer()),
+                    matrix[choice.label()][choice.answer()]))
             .distinct()
             .limit(MAX_LISTED_CONFUSIONS)
             .toList());

@@ -135,15 +135,13 @@ public final class ImageCorpus {
     doubts().forEach(remarks);
     guesses(parts.values()).map(remark -> OneLine.of(remark, Integer.MAX_VALUE)).forEach(remarks);
     SortedMap<String, SiteImages> sites = new TreeMap<>();
-    parts.forEach(
-        (part, source) ->
-            SiteImages.read(source, siteColumn)
-                .forEach(
-                    (site, own) ->
-                        sites.merge(
-                            siteColumn == null ? part : site,
-                            own,
-                            (some, more) -> SiteImages.concat(List.of(some, more)))));
+    parts.forEach((part, source) ->
+        SiteImages.read(source, siteColumn)
+            .forEach((site, own) ->
+                sites.merge(
+                    siteColumn == null ? part : site,
+                    own,
+                    (some, more) -> SiteImages.concat(List.of(some, more)))));
     return sites;
   }
 
@@ -189,15 +187,13 @@ public final class ImageCorpus {
     // Folders of classes name what they skip themselves.
     if (hasTable() || foldersAreSites()) {
       FileListing.entries(root).stream()
-          .filter(
-              file ->
-                  Files.isRegularFile(file)
-                      && FileFormats.hasRows(FileFormats.ofFile(file))
-                      && !read.contains(file.toString()))
-          .forEach(
-              file ->
-                  guesses.add(
-                      file + " is left out, because its first rows name no image that is there"));
+          .filter(file ->
+              Files.isRegularFile(file)
+                  && FileFormats.hasRows(FileFormats.ofFile(file))
+                  && !read.contains(file.toString()))
+          .forEach(file ->
+              guesses.add(
+                  file + " is left out, because its first rows name no image that is there"));
     }
     return guesses.stream();
   }

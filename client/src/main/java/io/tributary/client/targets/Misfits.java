@@ -52,16 +52,15 @@ public final class Misfits {
   /** The same for the site's own eyes, with its labels. */
   public Optional<String> explanation() {
     return refusal()
-        .map(
-            why ->
-                labels.isEmpty()
-                    ? why
-                    : why
-                        + ". They have "
-                        + OneLine.of(
-                            labels.keySet().stream()
-                                .limit(NAMED_LABELS)
-                                .collect(Collectors.joining(", "))));
+        .map(why ->
+            labels.isEmpty()
+                ? why
+                : why
+                    + ". They have "
+                    + OneLine.of(
+                        labels.keySet().stream()
+                            .limit(NAMED_LABELS)
+                            .collect(Collectors.joining(", "))));
   }
 
   /** The labels at fault, with the number of texts of each. */

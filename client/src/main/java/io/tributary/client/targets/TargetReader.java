@@ -140,12 +140,11 @@ public final class TargetReader {
     List<Span> entities =
         markup.kind() == Markup.Kind.WORDS
             ? tags.entities(markup.labels().stream().map(Tag::of).toList()).stream()
-                .map(
-                    words ->
-                        new Span(
-                            spans.get(words.start()).start(),
-                            spans.get(words.end() - 1).end(),
-                            words.label()))
+                .map(words ->
+                    new Span(
+                        spans.get(words.start()).start(),
+                        spans.get(words.end() - 1).end(),
+                        words.label()))
                 .toList()
             : spans.stream().filter(span -> !span.label().equals(Tag.OUTSIDE)).toList();
     List<String> unknown = unknown(entities.stream().map(Span::label).toList());
@@ -157,9 +156,8 @@ public final class TargetReader {
     }
     return new Target.Entities(
         entities.stream()
-            .map(
-                span ->
-                    new Span(span.start(), span.end(), names().get(known.indexOf(span.label()))))
+            .map(span ->
+                new Span(span.start(), span.end(), names().get(known.indexOf(span.label()))))
             .toList());
   }
 

@@ -165,11 +165,10 @@ public final class ModelTrainer implements LocalTrainer {
       now =
           watch
               .current(DATA_WAIT_MILLIS)
-              .orElseThrow(
-                  () ->
-                      new TaskRefusedException(
-                          "this site is still reading its data: ask again in a moment",
-                          Outlook.READING.cause(null)));
+              .orElseThrow(() ->
+                  new TaskRefusedException(
+                      "this site is still reading its data: ask again in a moment",
+                      Outlook.READING.cause(null)));
     } catch (UserErrorException e) {
       throw unreadable(e);
     }
@@ -359,10 +358,9 @@ public final class ModelTrainer implements LocalTrainer {
   private static void worksOn(JobSpec job, List<SiteData> sites) {
     if (sites.size() == 1) {
       AtomicReference<String> digest = new AtomicReference<>();
-      WorkScope.worksOn(
-          () ->
-              digest.updateAndGet(
-                  known -> known != null ? known : Datasets.of(job, sites.get(0)).digest()));
+      WorkScope.worksOn(() ->
+          digest.updateAndGet(
+              known -> known != null ? known : Datasets.of(job, sites.get(0)).digest()));
     }
   }
 

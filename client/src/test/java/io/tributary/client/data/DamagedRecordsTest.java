@@ -188,13 +188,10 @@ class DamagedRecordsTest {
     assertThatThrownBy(
             () -> read(source("a.csv", "x,y\n" + "1,\u00e3\u00f0\u00e8\u00ef\n".repeat(9), "")))
         .hasMessageContaining("is not UTF-8 in line 2");
-    assertThatThrownBy(
-            () ->
-                read(
-                    source(
-                        "a.json",
-                        "[{\"t\": \"a\"}, {\"t\": \"b\"}, {t}, {\"t\": \"c\"}]",
-                        "text: t")))
+    assertThatThrownBy(() ->
+            read(
+                source(
+                    "a.json", "[{\"t\": \"a\"}, {\"t\": \"b\"}, {t}, {\"t\": \"c\"}]", "text: t")))
         .hasMessageContaining("no valid JSON");
   }
 

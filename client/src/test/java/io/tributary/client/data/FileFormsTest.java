@@ -53,11 +53,10 @@ class FileFormsTest {
   private static String numbers(TableReading reading) {
     float[] cell = new float[1];
     return IntStream.of(reading.usable())
-        .mapToObj(
-            row -> {
-              reading.read(row, cell);
-              return Word.of(cell[0]);
-            })
+        .mapToObj(row -> {
+          reading.read(row, cell);
+          return Word.of(cell[0]);
+        })
         .collect(Collectors.joining(" "));
   }
 
@@ -67,34 +66,34 @@ class FileFormsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      x;y~1.234;0,5~987;1                   |                      | 1234 987
-      x;y~1.005;0.5~1.020;1                 |                      | 1.005 1.02
-      x,y~"1,234",0.5~987,1                 |                      | 1234 987
-      x;y~1,234;a~987;b                     | decimal-comma: false | 1234 987
-      x;y~1,234;0.5~987;1                   | columns: {x: {decimal-comma: true}} | 1.234 987
-      x;y~1'234.5;a~1,23,456;b~1 234;c      |                      | 1234.5 123456 1234
-      y, x~"a, b", 1~c, 2                   |                      | 1 2
-      y,x~a,1,~b,2,                         |                      | 1 2
-      ,,x~a,b,1~c,d,2                       |                      | 1 2
-      By,Ann,~,,~y,z,x~a,b,1~c,d,2          |                      | 1 2
-      "A" study~y,x~a,1~Source: us          | header-line: 2, footer-rows: 1 | 1
-      y,x~a,1~b,2~c,3~Total:,6~Mean,2       |                      | 1 2 3
-      y,x~total,1~partial,2~none,3~total,6  |                      | 1 2 3 6
-      y,x~p1,1~p2,3~Mean,2~SD,1             |                      | 1 3
-          y,x~a,1~b,3~Mean,2~SD,1               |                      | 1 3
-          y,x~a,1~b,2~Total,3~Source: us        |                      | 1 2
-          y,x~a,1~b,2~,~Made by us,             |                      | 1 2
-          y,x~p1,1~p2,2~Subtotal,3~p3,4         |                      | 1 2 4
-          y,x~Partial,60~Wedge,70~Total,65      |                      | 60 70 65
-          y,x~a,1~b,2~c,3~d,4~e,5~,15           |                      | 1 2 3 4 5
-          y,x~a,1~b,2~c,3~d,4~e,5~,6            |                      | 1 2 3 4 5 6
-          y,x~a,1~b,2~Total,3                   | footer-rows: 0       | 1 2 3
-      y,x~",1~b,2~",3                       | quotes: false        | 1 2 3
-      X,x~1,2                               | columns: {X: {factor: 5}} | 2
-      y,x~a,999.0~b,Unknown~c,3             | missing-values: [999, unknown] | 3
-      y,x~a,03/02/1970~b,1970-01-11         | columns: {x: {dates: day-first}} | 33 10
-      y,x~a,03/02/1970~b,19700111           | columns: {x: {dates: month-first}} | 60 10
-      """)
+          x;y~1.234;0,5~987;1                   |                      | 1234 987
+          x;y~1.005;0.5~1.020;1                 |                      | 1.005 1.02
+          x,y~"1,234",0.5~987,1                 |                      | 1234 987
+          x;y~1,234;a~987;b                     | decimal-comma: false | 1234 987
+          x;y~1,234;0.5~987;1                   | columns: {x: {decimal-comma: true}} | 1.234 987
+          x;y~1'234.5;a~1,23,456;b~1 234;c      |                      | 1234.5 123456 1234
+          y, x~"a, b", 1~c, 2                   |                      | 1 2
+          y,x~a,1,~b,2,                         |                      | 1 2
+          ,,x~a,b,1~c,d,2                       |                      | 1 2
+          By,Ann,~,,~y,z,x~a,b,1~c,d,2          |                      | 1 2
+          "A" study~y,x~a,1~Source: us          | header-line: 2, footer-rows: 1 | 1
+          y,x~a,1~b,2~c,3~Total:,6~Mean,2       |                      | 1 2 3
+          y,x~total,1~partial,2~none,3~total,6  |                      | 1 2 3 6
+          y,x~p1,1~p2,3~Mean,2~SD,1             |                      | 1 3
+              y,x~a,1~b,3~Mean,2~SD,1               |                      | 1 3
+              y,x~a,1~b,2~Total,3~Source: us        |                      | 1 2
+              y,x~a,1~b,2~,~Made by us,             |                      | 1 2
+              y,x~p1,1~p2,2~Subtotal,3~p3,4         |                      | 1 2 4
+              y,x~Partial,60~Wedge,70~Total,65      |                      | 60 70 65
+              y,x~a,1~b,2~c,3~d,4~e,5~,15           |                      | 1 2 3 4 5
+              y,x~a,1~b,2~c,3~d,4~e,5~,6            |                      | 1 2 3 4 5 6
+              y,x~a,1~b,2~Total,3                   | footer-rows: 0       | 1 2 3
+          y,x~",1~b,2~",3                       | quotes: false        | 1 2 3
+          X,x~1,2                               | columns: {X: {factor: 5}} | 2
+          y,x~a,999.0~b,Unknown~c,3             | missing-values: [999, unknown] | 3
+          y,x~a,03/02/1970~b,1970-01-11         | columns: {x: {dates: day-first}} | 33 10
+          y,x~a,03/02/1970~b,19700111           | columns: {x: {dates: month-first}} | 60 10
+          """)
   void theFileOrAKeySettlesTheForm(String lines, String keys, String expected) {
     assertThat(numbers(reading(file("t.csv", lines), keys))).isEqualTo(expected);
   }
@@ -105,14 +104,14 @@ class FileFormsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      x;y~987;a~1.234;b~650;c               | line 3: x has .*thousands.*decimal-comma
-      x,y~987,a~"1,234",b                   | line 3: x has .*thousands.*decimal-comma
-      x;y~1.005;a~1,01;b~1.020;c            | line 2: x has .*ambiguous
-      x;y~1.5;a~2.5;b~1,234;c               | line 4: x has .*ambiguous
-      x;y~1.5;a~2.5;b~1,5;c                 | line 4: x has .*decimal point
-      x,y~03/04/2020,a                      | line 2: x has .*data.columns.x.dates
-      x,y,z~1,",a~2,b,c~3,d,e~4,",f         | line 2: a quote in column y .*line 5.*data.quotes
-      """)
+          x;y~987;a~1.234;b~650;c               | line 3: x has .*thousands.*decimal-comma
+          x,y~987,a~"1,234",b                   | line 3: x has .*thousands.*decimal-comma
+          x;y~1.005;a~1,01;b~1.020;c            | line 2: x has .*ambiguous
+          x;y~1.5;a~2.5;b~1,234;c               | line 4: x has .*ambiguous
+          x;y~1.5;a~2.5;b~1,5;c                 | line 4: x has .*decimal point
+          x,y~03/04/2020,a                      | line 2: x has .*data.columns.x.dates
+          x,y,z~1,",a~2,b,c~3,d,e~4,",f         | line 2: a quote in column y .*line 5.*data.quotes
+          """)
   void anAmbiguityNamesLineColumnAndKey(String lines, String message) {
     assertThatThrownBy(() -> reading(file("t.csv", lines), ""))
         .hasMessageFindingMatch("t.csv " + message);

@@ -29,7 +29,8 @@ final class JsonLinesTest {
             {"kind": "ham", "body": "hello\\nyou", "more": {"body": [1, {}]}}\r
 
             {"body": "caf\\u00e9", "kind": 1.50}
-            {"body": "yes", "kind": true}""");
+            {"body": "yes", "kind": true}\
+            """);
 
     assertThat(texts(reading)).containsExactly("ham:hello\nyou", "1.50:café", "true:yes");
     assertThat(problems(reading)).isEmpty();

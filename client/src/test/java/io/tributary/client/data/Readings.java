@@ -71,14 +71,13 @@ public final class Readings {
       return List.of();
     }
     return dataset.texts().stream()
-        .map(
-            text ->
-                (text.label() == null ? "" : text.label() + ":")
-                    + new String(
-                        dataset.bytes(),
-                        (int) text.start(),
-                        (int) text.end() - (int) text.start(),
-                        StandardCharsets.UTF_8))
+        .map(text ->
+            (text.label() == null ? "" : text.label() + ":")
+                + new String(
+                    dataset.bytes(),
+                    (int) text.start(),
+                    (int) text.end() - (int) text.start(),
+                    StandardCharsets.UTF_8))
         .toList();
   }
 

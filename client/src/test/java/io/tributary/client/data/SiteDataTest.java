@@ -182,9 +182,8 @@ class SiteDataTest {
   @Test
   void aMissingTokenizerIsFoundWhenTheSiteStarts() throws IOException {
     write("1.txt", "hello");
-    assertThatThrownBy(
-            () ->
-                SiteData.read(DataSource.of(directory.toString()), directory.resolve("none.json")))
+    assertThatThrownBy(() ->
+            SiteData.read(DataSource.of(directory.toString()), directory.resolve("none.json")))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("none.json");
   }

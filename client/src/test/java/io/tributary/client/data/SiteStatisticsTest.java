@@ -49,11 +49,8 @@ class SiteStatisticsTest {
       int rows = 10 + random.nextInt(200);
       String text =
           IntStream.range(0, rows)
-              .mapToObj(
-                  row ->
-                      "p,"
-                          + (random.nextInt(30) == 0 ? "" : Math.round(random.nextGaussian()))
-                          + "\n")
+              .mapToObj(row ->
+                  "p," + (random.nextInt(30) == 0 ? "" : Math.round(random.nextGaussian())) + "\n")
               .collect(Collectors.joining());
       for (String column :
           List.of("x", "{name: x, values: [-2, -1, 0, 1, 2, 3]}", "{name: x, values: [0, 2]}")) {
@@ -154,7 +151,8 @@ class SiteStatisticsTest {
   void anOlderAnswerThatLeftValuesOutIsNeitherRepeatedNorGivenAway() throws IOException {
     String old =
         """
-   {"cells":{"1":21},"count":31,"date":"2026-01-01","deviation":0.0,"gaps":10,"mean":1.0,"name":"x","squares":"21","sum":"21","summed":21,"width":"1"}""";
+        {"cells":{"1":21},"count":31,"date":"2026-01-01","deviation":0.0,"gaps":10,"mean":1.0,"name":"x","squares":"21","sum":"21","summed":21,"width":"1"}\
+        """;
     Files.writeString(
         Files.createDirectory(directory.resolve("statistics"))
             .resolve(Sha256.hex("x".getBytes(UTF_8)) + ".json"),

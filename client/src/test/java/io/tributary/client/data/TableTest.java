@@ -53,11 +53,10 @@ class TableTest {
   private static List<String> listed(ScaledRows rows) {
     float[] row = new float[3];
     return IntStream.range(0, rows.count())
-        .mapToObj(
-            r -> {
-              rows.source().read(r, row);
-              return Arrays.toString(row);
-            })
+        .mapToObj(r -> {
+          rows.source().read(r, row);
+          return Arrays.toString(row);
+        })
         .toList();
   }
 

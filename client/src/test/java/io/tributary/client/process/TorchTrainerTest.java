@@ -290,12 +290,11 @@ class TorchTrainerTest {
     LocalUpdate first = train(torch(job), job);
     JobSpec endless = job.withLocal(job.local().withSteps(10_000_000));
     TaskControl cancels =
-        watched(
-            done -> {
-              if (done > 0) {
-                throw new TaskCancelledException("the test's task");
-              }
-            });
+        watched(done -> {
+          if (done > 0) {
+            throw new TaskCancelledException("the test's task");
+          }
+        });
     assertThatThrownBy(
             () -> torch(job).train(new TrainingTask(endless, 1, NORTH, weights(job)), cancels))
         .isInstanceOf(TaskCancelledException.class);
@@ -317,16 +316,15 @@ class TorchTrainerTest {
     List<Long> counts = new ArrayList<>();
     String home = directory.resolve(kindOfData(job) + 0).toString();
     TaskControl kills =
-        watched(
-            done -> {
-              if (done > 0 && counts.add(done) && counts.size() == 1) {
-                // The site sends at most 256 batches ahead, so the task cannot be over.
-                ProcessHandle.current()
-                    .children()
-                    .filter(child -> environmentOf(child).contains(home))
-                    .forEach(child -> killed += child.destroyForcibly() ? 1 : 0);
-              }
-            });
+        watched(done -> {
+          if (done > 0 && counts.add(done) && counts.size() == 1) {
+            // The site sends at most 256 batches ahead, so the task cannot be over.
+            ProcessHandle.current()
+                .children()
+                .filter(child -> environmentOf(child).contains(home))
+                .forEach(child -> killed += child.destroyForcibly() ? 1 : 0);
+          }
+        });
     assumeTrue(Files.isDirectory(Path.of("/proc/self")), "it finds the process in /proc");
     LocalUpdate found = torch(job).train(new TrainingTask(job, 1, NORTH, weights(job)), kills);
     assertThat(distance(found, undisturbed)).isLessThan(DEVICE.equals("cpu") ? 1e-30 : 1e-2);

@@ -32,13 +32,12 @@ class TrialStepsTest {
   void anyOneWrongTensorFailsByItsName(double factor) throws IOException {
     Map<String, List<Double>> right = TrialNumbers.ofCpu().byName();
     assertThat(right).hasSizeGreaterThan(10);
-    right.forEach(
-        (name, numbers) -> {
-          Map<String, List<Double>> wrong = new TreeMap<>(right);
-          wrong.put(name, numbers.stream().map(number -> number * factor).toList());
-          assertThat(TrialResult.of(new TrialNumbers(wrong)::verdict).toString())
-              .startsWith("no: it computes wrongly: " + name + " differs");
-        });
+    right.forEach((name, numbers) -> {
+      Map<String, List<Double>> wrong = new TreeMap<>(right);
+      wrong.put(name, numbers.stream().map(number -> number * factor).toList());
+      assertThat(TrialResult.of(new TrialNumbers(wrong)::verdict).toString())
+          .startsWith("no: it computes wrongly: " + name + " differs");
+    });
   }
 
   @Test

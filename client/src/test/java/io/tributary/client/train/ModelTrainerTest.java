@@ -216,10 +216,8 @@ final class ModelTrainerTest {
       weights[i] *= 0x1p60f;
     }
 
-    assertThatThrownBy(
-            () ->
-                trainer.train(
-                    new TrainingTask(job(wild, "seed"), 1, SITE, weights), new Recorder()))
+    assertThatThrownBy(() ->
+            trainer.train(new TrainingTask(job(wild, "seed"), 1, SITE, weights), new Recorder()))
         .isInstanceOf(TaskRefusedException.class)
         .hasMessageContaining("diverged");
   }

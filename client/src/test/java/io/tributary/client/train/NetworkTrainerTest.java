@@ -85,9 +85,8 @@ class NetworkTrainerTest {
             throw new TaskCancelledException("the test");
           }
         };
-    assertThatThrownBy(
-            () ->
-                trainer().train(new TrainingTask(job, 1, new SiteName("south"), weights), unwanted))
+    assertThatThrownBy(() ->
+            trainer().train(new TrainingTask(job, 1, new SiteName("south"), weights), unwanted))
         .isInstanceOf(TaskCancelledException.class);
   }
 

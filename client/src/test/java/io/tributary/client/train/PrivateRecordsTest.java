@@ -292,15 +292,12 @@ class PrivateRecordsTest {
             "scale: site",
             "model: {preset: moe-tiny}",
             "balance")
-        .forEach(
-            (model, what) ->
-                assertThatThrownBy(() -> job(model))
-                    .hasMessageContainingAll(what, "does not go with"));
-    assertThatThrownBy(
-            () ->
-                job(LOGISTIC)
-                    .withLocal(
-                        LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build()))
+        .forEach((model, what) ->
+            assertThatThrownBy(() -> job(model)).hasMessageContainingAll(what, "does not go with"));
+    assertThatThrownBy(() ->
+            job(LOGISTIC)
+                .withLocal(
+                    LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build()))
         .hasMessageContaining("state local.steps");
   }
 

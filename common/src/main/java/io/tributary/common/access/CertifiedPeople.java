@@ -34,10 +34,9 @@ public final class CertifiedPeople {
   /** A link's code for the holder of a certificate that is known to be the federation's. */
   public String code(PeerIdentity.Person person) {
     objection(person)
-        .ifPresent(
-            reason -> {
-              throw UserErrorException.refused(reason);
-            });
+        .ifPresent(reason -> {
+          throw UserErrorException.refused(reason);
+        });
     String proof =
         root + Base64.getEncoder().encodeToString(Certificates.der(person.certificate()));
     return Passes.code(

@@ -63,13 +63,12 @@ public final class GroupRoles {
         known.stream()
             .map(this::group)
             .min(RANK)
-            .orElseThrow(
-                () ->
-                    new NotSignedInException(
-                        person.withoutRole(),
-                        person.label()
-                            + " is in no group that has a role on this page: ask whoever runs it. The provider names "
-                            + quoted(person.groups())));
+            .orElseThrow(() ->
+                new NotSignedInException(
+                    person.withoutRole(),
+                    person.label()
+                        + " is in no group that has a role on this page: ask whoever runs it. The provider names "
+                        + quoted(person.groups())));
     BitSet places = new BitSet();
     known.stream()
         .filter(name -> RANK.compare(group(name), strongest) == 0)

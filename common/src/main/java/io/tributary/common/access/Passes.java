@@ -88,11 +88,10 @@ public final class Passes {
       DurableFiles.writeOwnerOnly(file, Claim.bytes(newSecret()));
     }
     this.key = read(file);
-    signIns.forget(
-        claim ->
-            claim.kind() == Claim.Kind.SSO
-                ? groups == null || groups.visitor(claim.holder(), null).isEmpty()
-                : !takesLinks());
+    signIns.forget(claim ->
+        claim.kind() == Claim.Kind.SSO
+            ? groups == null || groups.visitor(claim.holder(), null).isEmpty()
+            : !takesLinks());
     DurableFiles.writeOwnerOnly(home.resolve("admin-token"), Claim.bytes(token));
     DurableFiles.writeOwnerOnly(home.resolve("view-token"), Claim.bytes(Claim.MONITOR.signed(key)));
     if (groups == null || groups.takesLinks()) {
@@ -193,11 +192,10 @@ public final class Passes {
     usedCodes.removeIf(id -> Claim.isOver(id, clock));
     return claim
         .filter(good -> usedCodes.add(good.id()) && !Claim.isOver(good.id(), clock))
-        .orElseThrow(
-            () ->
-                new NotSignedInException(
-                    claim.map(Claim::who).orElse(null),
-                    "This link is used, over an hour old or from before a restart; or the token is wrong."));
+        .orElseThrow(() ->
+            new NotSignedInException(
+                claim.map(Claim::who).orElse(null),
+                "This link is used, over an hour old or from before a restart; or the token is wrong."));
   }
 
   /** As {@link #visitor}, but {@code view-token} counts also where links are off. */
@@ -218,11 +216,10 @@ public final class Passes {
         isToken(secret)
             ? TOKEN
             : Claim.verified(secret, key)
-                .orElseThrow(
-                    () ->
-                        new NotSignedInException(
-                            null,
-                            "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
+                .orElseThrow(() ->
+                    new NotSignedInException(
+                        null,
+                        "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
     if (signIns.hasEnded(claim)) {
       throw ended(claim);
     }
@@ -262,11 +259,9 @@ public final class Passes {
       case SSO ->
           Optional.ofNullable(groups)
               .flatMap(known -> known.visitor(claim.holder(), address))
-              .orElseThrow(
-                  () ->
-                      new NotSignedInException(
-                          claim.who(),
-                          "the settings of single sign-on have changed: sign in again"));
+              .orElseThrow(() ->
+                  new NotSignedInException(
+                      claim.who(), "the settings of single sign-on have changed: sign in again"));
       case VIEW -> new Visitor(claim.who(), Role.VIEWER, null, address);
       case PERSON -> person(claim, address);
       case ADMIN -> {
@@ -288,11 +283,10 @@ public final class Passes {
     Accounts.Account account =
         accounts
             .of(claim)
-            .orElseThrow(
-                () ->
-                    new NotSignedInException(
-                        claim.who(),
-                        "the access of " + claim.who() + " is revoked: ask for a new link"));
+            .orElseThrow(() ->
+                new NotSignedInException(
+                    claim.who(),
+                    "the access of " + claim.who() + " is revoked: ask for a new link"));
     Optional<String> objection = rules.objection(account);
     if (objection.isPresent()) {
       throw new NotSignedInException(claim.who(), objection.get());

@@ -65,13 +65,12 @@ public final class SignIns {
   public List<SignIn> list(Passes.Rules rules) {
     return entries().stream()
         .map(Entry::claim)
-        .filter(
-            claim ->
-                claim.kind() != Claim.Kind.PERSON
-                    || accounts
-                        .of(claim)
-                        .filter(account -> rules.objection(account).isEmpty())
-                        .isPresent())
+        .filter(claim ->
+            claim.kind() != Claim.Kind.PERSON
+                || accounts
+                    .of(claim)
+                    .filter(account -> rules.objection(account).isEmpty())
+                    .isPresent())
         .map(claim -> new SignIn(claim.who(), Claim.end(claim.id())))
         .sorted(Comparator.comparing(SignIn::who).thenComparing(SignIn::until))
         .toList();
@@ -96,14 +95,11 @@ public final class SignIns {
             .filter(entry -> entry.isOf(person) || subjects.contains(entry.subject()))
             .toList();
     Set<String> linked = new TreeSet<>(accounts.names());
-    linked.removeIf(
-        name ->
-            !name.equalsIgnoreCase(person)
-                && ending.stream()
-                    .noneMatch(
-                        entry ->
-                            entry.claim().kind() == Claim.Kind.PERSON
-                                && entry.name().equals(name)));
+    linked.removeIf(name ->
+        !name.equalsIgnoreCase(person)
+            && ending.stream()
+                .noneMatch(entry ->
+                    entry.claim().kind() == Claim.Kind.PERSON && entry.name().equals(name)));
     if (ending.isEmpty() && linked.isEmpty()) {
       Set<String> others = new TreeSet<>(accounts.names());
       all.stream()

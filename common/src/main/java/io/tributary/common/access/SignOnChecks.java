@@ -20,23 +20,22 @@ public final class SignOnChecks {
     requireFixedAddress(config, port, https);
     config
         .groups()
-        .forEach(
-            (name, group) -> {
-              String key = GROUPS + name;
-              if (role(key, group, List.of(Role.values())) == Role.STEWARD) {
-                Checks.required(key + ".site", group.site(), "a steward at the coordinator");
-                requireName(key + ".site", group.site());
-              } else {
-                Checks.absent(key + ".site", group.site(), "a steward");
-              }
-              if (group.studies() != null) {
-                if (group.studies().isEmpty()) {
-                  throw new IllegalArgumentException(
-                      key + ".studies is empty: name a study, or leave the key out to allow all");
-                }
-                group.studies().forEach(study -> requireName(key + ".studies", study));
-              }
-            });
+        .forEach((name, group) -> {
+          String key = GROUPS + name;
+          if (role(key, group, List.of(Role.values())) == Role.STEWARD) {
+            Checks.required(key + ".site", group.site(), "a steward at the coordinator");
+            requireName(key + ".site", group.site());
+          } else {
+            Checks.absent(key + ".site", group.site(), "a steward");
+          }
+          if (group.studies() != null) {
+            if (group.studies().isEmpty()) {
+              throw new IllegalArgumentException(
+                  key + ".studies is empty: name a study, or leave the key out to allow all");
+            }
+            group.studies().forEach(study -> requireName(key + ".studies", study));
+          }
+        });
   }
 
   /** A site's page has only stewards and viewers, who see all of it. */
@@ -44,13 +43,12 @@ public final class SignOnChecks {
     requireFixedAddress(config, port, https);
     config
         .groups()
-        .forEach(
-            (name, group) -> {
-              String key = GROUPS + name;
-              var unused = role(key, group, List.of(Role.STEWARD, Role.VIEWER));
-              Checks.absent(key + ".site", group.site(), "a coordinator's file");
-              Checks.absent(key + ".studies", group.studies(), "a coordinator's file");
-            });
+        .forEach((name, group) -> {
+          String key = GROUPS + name;
+          var unused = role(key, group, List.of(Role.STEWARD, Role.VIEWER));
+          Checks.absent(key + ".site", group.site(), "a coordinator's file");
+          Checks.absent(key + ".studies", group.studies(), "a coordinator's file");
+        });
   }
 
   private static void requireFixedAddress(
@@ -66,14 +64,13 @@ public final class SignOnChecks {
     return known.stream()
         .filter(role -> role.toString().equals(stated))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "%s.role is %s but must be one of %s"
-                        .formatted(
-                            key,
-                            Objects.toString(stated, "missing"),
-                            known.stream().map(Role::toString).collect(Collectors.joining(", ")))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "%s.role is %s but must be one of %s"
+                    .formatted(
+                        key,
+                        Objects.toString(stated, "missing"),
+                        known.stream().map(Role::toString).collect(Collectors.joining(", ")))));
   }
 
   private static void requireName(String key, @Nullable String name) {

@@ -151,11 +151,10 @@ public record LocalTraining(
     }
     if (classWeights != null) {
       classWeights = Collections.unmodifiableMap(new TreeMap<>(classWeights));
-      classWeights.forEach(
-          (name, weight) -> {
-            Checks.required("local.class-weights." + name, weight);
-            Checks.range("local.class-weights." + name, weight, 0.001, 1_000);
-          });
+      classWeights.forEach((name, weight) -> {
+        Checks.required("local.class-weights." + name, weight);
+        Checks.range("local.class-weights." + name, weight, 0.001, 1_000);
+      });
     }
   }
 

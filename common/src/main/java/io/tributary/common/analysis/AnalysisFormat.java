@@ -47,10 +47,8 @@ public enum AnalysisFormat {
   /** The format of a model; empty unless it is the state of an analysis. */
   public static Optional<AnalysisFormat> of(@Nullable ModelConfig model) {
     return Stream.of(values())
-        .filter(
-            format ->
-                model instanceof ExternalConfig external
-                    && external.program().equals(format.program))
+        .filter(format ->
+            model instanceof ExternalConfig external && external.program().equals(format.program))
         .findFirst();
   }
 

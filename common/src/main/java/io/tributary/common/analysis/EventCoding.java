@@ -36,9 +36,8 @@ public enum EventCoding {
   public static Optional<String> warning(AnalysisRules rules) {
     return Optional.ofNullable(rules.event())
         .filter(event -> of(event.name(), event.levels().get(1)) == MARKS_NO_EVENT)
-        .map(
-            event ->
-                "the job takes %s = %s for the event, but by its name that marks the censored rows: if so, state analysis.event.values: [%2$s, %s]"
-                    .formatted(event.name(), event.levels().get(1), event.levels().get(0)));
+        .map(event ->
+            "the job takes %s = %s for the event, but by its name that marks the censored rows: if so, state analysis.event.values: [%2$s, %s]"
+                .formatted(event.name(), event.levels().get(1), event.levels().get(0)));
   }
 }

@@ -237,9 +237,8 @@ public final class FineTuningDefaults {
     String key = "model.head.window";
     int context = job.at("/model/context-length").asInt();
     inheritedWindow()
-        .ifPresent(
-            window ->
-                fill(key, Math.min(window, context), "as in the model that the job starts from"));
+        .ifPresent(window ->
+            fill(key, Math.min(window, context), "as in the model that the job starts from"));
     fill(
         key,
         stated.states("model.context-length")

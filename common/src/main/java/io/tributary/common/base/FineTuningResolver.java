@@ -154,11 +154,10 @@ final class FineTuningResolver {
       fill("model.context-length", start.contextLength(), why);
     }
     VisionRules.of(start)
-        .ifPresent(
-            vision -> {
-              fill("data.whole-image", vision.wholeImage(), why);
-              fill("data.window", vision.window(), why);
-            });
+        .ifPresent(vision -> {
+          fill("data.whole-image", vision.wholeImage(), why);
+          fill("data.window", vision.window(), why);
+        });
   }
 
   private void addModel(TransformerConfig model, HeadRules.@Nullable Pooling pooling) {

@@ -156,10 +156,9 @@ public final class JobMethod {
     }
     if (start != null
         && start.layout().tensors().stream()
-            .anyMatch(
-                tensor ->
-                    tensor.name().contains(".lora.")
-                        && job.modelConfig().layout().find(tensor.name()).isEmpty())) {
+            .anyMatch(tensor ->
+                tensor.name().contains(".lora.")
+                    && job.modelConfig().layout().find(tensor.name()).isEmpty())) {
       lines.add(
           "The job discards adapters of the model that it continues, because its model.tuning lacks them.");
     }
@@ -167,11 +166,10 @@ public final class JobMethod {
       List<String> keys =
           new ArrayList<>(JobKeys.names(stated.keys()).filter(stated::states).toList());
       // A bound of the aggregation that is turned off is off as stated.
-      keys.removeIf(
-          key ->
-              key.equals("local.head")
-                  || (key.startsWith("aggregation.")
-                      && JobKeys.at(stated.keys(), key).asText().equals("none")));
+      keys.removeIf(key ->
+          key.equals("local.head")
+              || (key.startsWith("aggregation.")
+                  && JobKeys.at(stated.keys(), key).asText().equals("none")));
       for (Unused rule : unused(job)) {
         List<String> named =
             keys.stream().filter(key -> rule.applies() && key.matches(rule.keys())).toList();
@@ -198,10 +196,9 @@ public final class JobMethod {
     }
     return Optional.of(ScheduleKeys.ownMethod(stated))
         .filter(chosen -> !chosen.isEmpty())
-        .map(
-            chosen ->
-                "Balanced rounds, which help small sites, are off because of %s. Add `schedule: balanced` to keep them, or `schedule: plain` to confirm."
-                    .formatted(String.join(" and ", chosen)));
+        .map(chosen ->
+            "Balanced rounds, which help small sites, are off because of %s. Add `schedule: balanced` to keep them, or `schedule: plain` to confirm."
+                .formatted(String.join(" and ", chosen)));
   }
 
   private static String whyTrained(StatedJob stated, JobSpec job) {

@@ -80,15 +80,13 @@ public record Pretrained(
     Architecture all = base.architecture();
     if (all != null) {
       List<Architecture.Tensor> tensors = new ArrayList<>(all.tensors());
-      tensors.replaceAll(
-          tensor ->
-              tensor.name().startsWith(all.output() + ".")
-                  ? Kinds.with(
-                      tensor,
-                      "shape",
-                      Stream.concat(Stream.of(others.size()), tensor.shape().stream().skip(1))
-                          .toList())
-                  : tensor);
+      tensors.replaceAll(tensor ->
+          tensor.name().startsWith(all.output() + ".")
+              ? Kinds.with(
+                  tensor,
+                  "shape",
+                  Stream.concat(Stream.of(others.size()), tensor.shape().stream().skip(1)).toList())
+              : tensor);
       base = Kinds.with(base, "architecture", Kinds.with(all, "tensors", tensors));
     }
     return new Pretrained(

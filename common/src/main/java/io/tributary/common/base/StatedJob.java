@@ -172,11 +172,10 @@ public record StatedJob(
   /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
   public Set<String> openKeys() {
     return Stream.of(Submission.COHORT, Submission.QUORUM)
-        .filter(
-            key ->
-                (states("model.from") || TableDefaults.takesAllSites(keys))
-                    && !states(Submission.COHORT)
-                    && !states(key.equals(Submission.COHORT) ? "sites" : key))
+        .filter(key ->
+            (states("model.from") || TableDefaults.takesAllSites(keys))
+                && !states(Submission.COHORT)
+                && !states(key.equals(Submission.COHORT) ? "sites" : key))
         .collect(Collectors.toSet());
   }
 

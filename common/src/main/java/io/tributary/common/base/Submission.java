@@ -177,10 +177,9 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
             .map(first -> JobKeys.differences(first, file).stream())
             .orElseGet(() -> JobKeys.names(file).flatMap(Submission::places));
     return hasStartOf(begun.job)
-        && doubtful.allMatch(
-            key ->
-                JobKeys.at(wanted, key).equals(JobKeys.at(stored, key))
-                    && (firstFile.isEmpty() || JobKeys.has(stored, key)));
+        && doubtful.allMatch(key ->
+            JobKeys.at(wanted, key).equals(JobKeys.at(stored, key))
+                && (firstFile.isEmpty() || JobKeys.has(stored, key)));
   }
 
   private static Stream<String> places(String key) {

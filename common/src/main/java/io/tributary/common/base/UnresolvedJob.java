@@ -57,10 +57,9 @@ public final class UnresolvedJob {
       if (!MODEL_KEYS.contains(stated.getKey())) {
         Optional<String> advice =
             ForeignKeys.advice(stated.getKey())
-                .or(
-                    () ->
-                        ClosestName.of(stated.getKey(), MODEL_KEYS)
-                            .map(meant -> "did you mean model." + meant + "?"));
+                .or(() ->
+                    ClosestName.of(stated.getKey(), MODEL_KEYS)
+                        .map(meant -> "did you mean model." + meant + "?"));
         if (advice.isPresent()) {
           throw refused("unknown key model.%s: %s".formatted(stated.getKey(), advice.get()));
         }

@@ -268,10 +268,9 @@ final class ConfigFaults {
       IntStream.of(at.line, Math.max(0, at.line - 1))
           .filter(near -> line(near).matches("(?s)[^#]*[\u00a0\u2007\u202f].*"))
           .findFirst()
-          .ifPresent(
-              near ->
-                  message.append(
-                      " (line %s has a no-break space: type an ordinary one)".formatted(near + 1)));
+          .ifPresent(near ->
+              message.append(
+                  " (line %s has a no-break space: type an ordinary one)".formatted(near + 1)));
       int from = Math.max(0, at.column - MAX_LINE_CHARACTERS / 2);
       String line = withoutPassword(line(at.line));
       String shown = OneLine.of(line.substring(Math.min(from, line.length())), MAX_LINE_CHARACTERS);

@@ -230,11 +230,10 @@ public final class ConfigReader {
     Map<String, RecordComponent> components =
         type.isRecordType() ? Kinds.components(type.getRawClass()) : Map.of();
     if (components.values().stream().anyMatch(ConfigReader::isUnwrapped)) {
-      components.forEach(
-          (key, component) -> {
-            JavaType part = mapper.constructType(component.getGenericType());
-            known.putAll(isUnwrapped(component) ? keys(mapper, part) : Map.of(key, part));
-          });
+      components.forEach((key, component) -> {
+        JavaType part = mapper.constructType(component.getGenericType());
+        known.putAll(isUnwrapped(component) ? keys(mapper, part) : Map.of(key, part));
+      });
       return known;
     }
     // These keys steer the reading, and the record does not keep them.

@@ -77,10 +77,9 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
       return Stream.empty();
     }
     return ConfigReader.keysOf(mapper, type).entrySet().stream()
-        .flatMap(
-            each ->
-                ForeignKeys.sameName(each.getKey(), key)
-                    ? Stream.of(group + each.getKey())
-                    : places(key, each.getValue(), group + each.getKey() + ".", depth - 1));
+        .flatMap(each ->
+            ForeignKeys.sameName(each.getKey(), key)
+                ? Stream.of(group + each.getKey())
+                : places(key, each.getValue(), group + each.getKey() + ".", depth - 1));
   }
 }

@@ -98,13 +98,12 @@ public final class Kinds {
   public static Map<String, Object> parameters(Object thing) {
     Map<String, Object> parameters = new LinkedHashMap<>();
     components(thing.getClass())
-        .forEach(
-            (key, component) -> {
-              Object value = value(component, thing);
-              if (value != null) {
-                parameters.put(key, value);
-              }
-            });
+        .forEach((key, component) -> {
+          Object value = value(component, thing);
+          if (value != null) {
+            parameters.put(key, value);
+          }
+        });
     return parameters;
   }
 

@@ -69,11 +69,10 @@ public final class PooledState implements SolverState {
   public static int cells(JobSpec job) {
     return classes(job)
         + job.data().features().stream()
-            .mapToInt(
-                feature ->
-                    feature.categorical()
-                        ? feature.values().size()
-                        : feature.knots() == null ? 0 : feature.knots().size() + 3)
+            .mapToInt(feature ->
+                feature.categorical()
+                    ? feature.values().size()
+                    : feature.knots() == null ? 0 : feature.knots().size() + 3)
             .sum();
   }
 

@@ -45,12 +45,11 @@ public interface SolverState {
   default long write(FloatFile file, long first) throws IOException {
     AtomicLong at = new AtomicLong(first);
     AtomicLong checksum = new AtomicLong();
-    store(
-        values -> {
-          StoredFields.requireFinite(values);
-          checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
-          file.write(at.getAndAdd(values.length), values, 0, values.length);
-        });
+    store(values -> {
+      StoredFields.requireFinite(values);
+      checksum.addAndGet(FloatFile.checksum(at.get(), values, 0, values.length));
+      file.write(at.getAndAdd(values.length), values, 0, values.length);
+    });
     return checksum.get();
   }
 }

@@ -27,9 +27,8 @@ public final class ClassMatch {
       }
     }
     return classes.stream()
-        .mapToInt(
-            name ->
-                exact.getOrDefault(name, others.getOrDefault(name.toLowerCase(Locale.ROOT), -1)))
+        .mapToInt(name ->
+            exact.getOrDefault(name, others.getOrDefault(name.toLowerCase(Locale.ROOT), -1)))
         .toArray();
   }
 

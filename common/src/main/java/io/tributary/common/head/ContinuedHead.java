@@ -67,13 +67,12 @@ final class ContinuedHead {
     IntPredicate renewed = output -> !isAbsent(output) && !added.get(output);
     float[] mean = start.meanRow(renewed);
     Coefficients before =
-        start.mapRows(
-            (output, row) -> {
-              float[] weights =
-                  renewed.test(output) ? Dense.plus(row, -1, mean) : new float[row.length];
-              weights[shape.width()] = 0;
-              return weights;
-            });
+        start.mapRows((output, row) -> {
+          float[] weights =
+              renewed.test(output) ? Dense.plus(row, -1, mean) : new float[row.length];
+          weights[shape.width()] = 0;
+          return weights;
+        });
     double squares = before.dot(before);
     return squares == 0 ? 0 : Math.max(0, Math.min(1, before.dot(solved) / squares - 1));
   }

@@ -81,10 +81,9 @@ final class Descent {
           scratch.apply(
               space
                   .gradient(census)
-                  .mapRows(
-                      (output, sum) ->
-                          Dense.times(
-                              census.byOutput[output] > 0 ? 1 / census.byOutput[output] : 0, sum)));
+                  .mapRows((output, sum) ->
+                      Dense.times(
+                          census.byOutput[output] > 0 ? 1 / census.byOutput[output] : 0, sum)));
     }
     memory.clear();
     jumpTo(start);
@@ -145,12 +144,11 @@ final class Descent {
 
   /** Returns the penalty's gradient. */
   private Coefficients penalty(Coefficients at, double ridge) {
-    return at.mapRows(
-        (output, row) -> {
-          float[] result = Dense.times(ridge, row);
-          result[shape.width()] = biasRidges[output] * row[shape.width()];
-          return result;
-        });
+    return at.mapRows((output, row) -> {
+      float[] result = Dense.times(ridge, row);
+      result[shape.width()] = biasRidges[output] * row[shape.width()];
+      return result;
+    });
   }
 
   /** Inverts the Hessian as if the outputs were independent. */

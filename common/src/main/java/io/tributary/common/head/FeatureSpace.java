@@ -102,22 +102,20 @@ final class FeatureSpace {
 
   /** Returns the head that gives the same logits on standardized vectors. */
   Coefficients standardized(Coefficients head) {
-    return head.mapRows(
-        (output, row) -> {
-          float[] result = Dense.times(scale, row);
-          result[mean.length] = (float) (row[mean.length] + Dense.dot(row, mean));
-          return result;
-        });
+    return head.mapRows((output, row) -> {
+      float[] result = Dense.times(scale, row);
+      result[mean.length] = (float) (row[mean.length] + Dense.dot(row, mean));
+      return result;
+    });
   }
 
   /** The reverse. */
   Coefficients raw(Coefficients head) {
-    return head.mapRows(
-        (output, row) -> {
-          float[] result = Dense.times(1 / scale, row);
-          result[mean.length] = (float) (row[mean.length] - Dense.dot(result, mean));
-          return result;
-        });
+    return head.mapRows((output, row) -> {
+      float[] result = Dense.times(1 / scale, row);
+      result[mean.length] = (float) (row[mean.length] - Dense.dot(result, mean));
+      return result;
+    });
   }
 
   /** Returns the gradient with respect to the standardized head. */

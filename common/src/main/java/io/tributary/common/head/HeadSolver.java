@@ -264,18 +264,17 @@ public final class HeadSolver {
     if (!shape.hasBias()) {
       return zeros;
     }
-    return zeros.mapRows(
-        (output, row) -> {
-          double sum = census.byOutput[output];
-          row[shape.width()] =
-              (float)
-                  switch (shape.loss()) {
-                    case SOFTMAX -> StrictMath.log(sum + 0.5);
-                    case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
-                    case SQUARED -> shape.logitOf(sum / records, 1e-6);
-                  };
-          return row;
-        });
+    return zeros.mapRows((output, row) -> {
+      double sum = census.byOutput[output];
+      row[shape.width()] =
+          (float)
+              switch (shape.loss()) {
+                case SOFTMAX -> StrictMath.log(sum + 0.5);
+                case LOGISTIC -> StrictMath.log((sum + 0.5) / (records - sum + 0.5));
+                case SQUARED -> shape.logitOf(sum / records, 1e-6);
+              };
+      return row;
+    });
   }
 
   private Coefficients step(Coefficients offered, HeadSums sums) {

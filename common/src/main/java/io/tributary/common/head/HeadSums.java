@@ -226,10 +226,8 @@ public final class HeadSums {
     out.reals(new double[] {loss, validationLoss, squares});
     fixedPointParts()
         .flatMapToDouble(Arrays::stream)
-        .forEachOrdered(
-            sum ->
-                out.whole(
-                    Double.isNaN(sum) ? Long.MAX_VALUE : Math.round(Math.scalb(sum, PLACES))));
+        .forEachOrdered(sum ->
+            out.whole(Double.isNaN(sum) ? Long.MAX_VALUE : Math.round(Math.scalb(sum, PLACES))));
     for (int output = 0; shape.isLarge() && output < shape.outputs(); output++) {
       for (double sum : rowOf(output)) {
         double scaled = sum * (1 << SHORT_PLACES);

@@ -81,9 +81,8 @@ public final class LastLayer {
     return layout
         .find(ModelTensors.weight(name))
         .filter(weight -> !model.isInBase(weight.name()))
-        .map(
-            weight ->
-                new LastLayer(model, weight, layout.find(ModelTensors.bias(name)).orElse(null)));
+        .map(weight ->
+            new LastLayer(model, weight, layout.find(ModelTensors.bias(name)).orElse(null)));
   }
 
   public Set<String> tensors() {
@@ -99,18 +98,16 @@ public final class LastLayer {
     Set<String> added =
         architecture.stream()
             .flatMap(known -> known.tensors().stream())
-            .filter(
-                tensor ->
-                    tensor.role() == Architecture.Role.NEW
-                        || tensor.role() == Architecture.Role.CLASSIFIER)
+            .filter(tensor ->
+                tensor.role() == Architecture.Role.NEW
+                    || tensor.role() == Architecture.Role.CLASSIFIER)
             .map(Architecture.Tensor::name)
             .collect(Collectors.toSet());
-    return layout.trainingOnly(
-        tensor ->
-            !tensor.equals(weight)
-                && !tensor.equals(bias)
-                && !added.contains(tensor.name())
-                && !tensor.name().startsWith(ModelTensors.POOLER));
+    return layout.trainingOnly(tensor ->
+        !tensor.equals(weight)
+            && !tensor.equals(bias)
+            && !added.contains(tensor.name())
+            && !tensor.name().startsWith(ModelTensors.POOLER));
   }
 
   /** Returns a layout whose initial weights have zeros in this layer. */

@@ -49,10 +49,8 @@ public final class MatchedHead {
     boolean inPlace =
         sources.length == source.classes().size()
             && IntStream.range(0, sources.length)
-                .allMatch(
-                    i ->
-                        sources[i] == i
-                            || (!onlyByName && !source.classes().contains(classes.get(i))));
+                .allMatch(i ->
+                    sources[i] == i || (!onlyByName && !source.classes().contains(classes.get(i))));
     return inPlace ? Optional.empty() : Optional.of(new MatchedHead(from, to, sources));
   }
 

@@ -90,11 +90,10 @@ public final class NoisyHeadSums {
    */
   public static double[] weights(HeadShape shape, double[] classCounts, int records, double sigma) {
     return IntStream.rangeClosed(0, shape.outputs())
-        .mapToDouble(
-            row ->
-                row < classCounts.length
-                    ? Math.max(0, classCounts[row]) + ABSENT_SHARE * records / shape.outputs()
-                    : records / 4.0)
+        .mapToDouble(row ->
+            row < classCounts.length
+                ? Math.max(0, classCounts[row]) + ABSENT_SHARE * records / shape.outputs()
+                : records / 4.0)
         .map(count -> 1 / (1 + HALF_WEIGHT * sigma / Math.max(MIN_COUNT, count)))
         .toArray();
   }
@@ -147,10 +146,9 @@ public final class NoisyHeadSums {
   public long[] words() {
     return parts()
         .flatMapToDouble(Arrays::stream)
-        .mapToLong(
-            value ->
-                Math.round(
-                    Dense.within(Math.scalb(value, PLACES), Math.scalb(1.0, SumWriter.WORD_BITS))))
+        .mapToLong(value ->
+            Math.round(
+                Dense.within(Math.scalb(value, PLACES), Math.scalb(1.0, SumWriter.WORD_BITS))))
         .toArray();
   }
 

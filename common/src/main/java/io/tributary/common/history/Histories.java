@@ -51,14 +51,12 @@ public final class Histories {
     return history
         .lastJob()
         .filter(last -> last.name().equals(model.run()))
-        .map(
-            last ->
-                history.withEachJob(
-                    job ->
-                        job.equals(last)
-                            ? Kinds.with(job.at(model.round(), null, null), "classes", null)
-                                .withThreshold(null)
-                            : job))
+        .map(last ->
+            history.withEachJob(job ->
+                job.equals(last)
+                    ? Kinds.with(job.at(model.round(), null, null), "classes", null)
+                        .withThreshold(null)
+                    : job))
         .orElseGet(() -> file.weights() == null ? history : history.changedOutside());
   }
 
@@ -97,11 +95,10 @@ public final class Histories {
     return HistoryFile.read(directory.resolve(HistoryFile.NAME))
         .or(() -> EmbeddedHistory.read(directory.resolve("base_config.json")))
         .or(() -> EmbeddedHistory.read(directory.resolve("config.json")))
-        .map(
-            file ->
-                digestOfExport(directory).equals(file.weights())
-                    ? file.history()
-                    : file.history().changedOutside());
+        .map(file ->
+            digestOfExport(directory).equals(file.weights())
+                ? file.history()
+                : file.history().changedOutside());
   }
 
   /** Returns one digest of all weights, by which we notice that they were trained further. */

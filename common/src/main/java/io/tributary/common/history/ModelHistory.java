@@ -81,11 +81,10 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   /** Says what the plans of its jobs mean for its answers. */
   public List<String> caveats() {
     return jobs.stream()
-        .flatMap(
-            job ->
-                job.notes()
-                    .flatMap(note -> note.caveat().stream())
-                    .map(text -> OneLine.of("Job " + job.name() + " " + text, Integer.MAX_VALUE)))
+        .flatMap(job ->
+            job.notes()
+                .flatMap(note -> note.caveat().stream())
+                .map(text -> OneLine.of("Job " + job.name() + " " + text, Integer.MAX_VALUE)))
         .toList();
   }
 
@@ -155,10 +154,9 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   /** Whether a job has taught it to call tools, or may have: under DP-SGD no site says so. */
   public boolean mayCallTools() {
     return jobs.stream()
-        .anyMatch(
-            job ->
-                job.noise() == TrainingJob.Noise.DP_SGD
-                    || job.notes().anyMatch(note -> note.kind() == PlanNote.Kind.TOOLS));
+        .anyMatch(job ->
+            job.noise() == TrainingJob.Noise.DP_SGD
+                || job.notes().anyMatch(note -> note.kind() == PlanNote.Kind.TOOLS));
   }
 
   public ModelPrivacy privacy() {

@@ -109,10 +109,9 @@ public record ModelPrivacy(
         Accountant.epsilon(
             order ->
                 known.stream()
-                    .mapToDouble(
-                        job ->
-                            Objects.requireNonNull(job.renyiCosts())
-                                .get(Accountant.ORDERS.indexOf(order)))
+                    .mapToDouble(job ->
+                        Objects.requireNonNull(job.renyiCosts())
+                            .get(Accountant.ORDERS.indexOf(order)))
                     .sum(),
             sum(known, DpSgd::delta).doubleValue());
     return added.min(

@@ -222,10 +222,9 @@ public record PlanNote(
                   .formatted(listed(keys), counted()));
       default ->
           Optional.ofNullable(cost)
-              .map(
-                  lost ->
-                      "fell back to an earlier method because of %s. %s"
-                          .formatted(counted(), lost.text));
+              .map(lost ->
+                  "fell back to an earlier method because of %s. %s"
+                      .formatted(counted(), lost.text));
     };
   }
 

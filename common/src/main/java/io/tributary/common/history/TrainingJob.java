@@ -180,11 +180,9 @@ public record TrainingJob(
   Stream<String> withdrawalWarnings() {
     return Stream.ofNullable(withdrawals)
         .flatMap(List::stream)
-        .map(
-            each ->
-                "%s withdrew its approval of job %s on %s, but its data is still in the weights. Only training anew without it takes the data out."
-                    .formatted(
-                        each.site == null ? "A site" : "Site " + each.site, name, each.date));
+        .map(each ->
+            "%s withdrew its approval of job %s on %s, but its data is still in the weights. Only training anew without it takes the data out."
+                .formatted(each.site == null ? "A site" : "Site " + each.site, name, each.date));
   }
 
   /** Whether it is known to have neither changed the model nor spent any of its epsilon. */
@@ -212,11 +210,10 @@ public record TrainingJob(
             (secureAggregation ? ", secure aggregation" : "")
                 + (threshold == null ? "" : ", fitted threshold " + threshold),
             interruption()
-                .map(
-                    lost ->
-                        "; a restore stopped it, with "
-                            + count(lost.releasedRounds(), "round")
-                            + " counted as spent")
+                .map(lost ->
+                    "; a restore stopped it, with "
+                        + count(lost.releasedRounds(), "round")
+                        + " counted as spent")
                 .orElse(""));
   }
 

@@ -74,11 +74,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     awaitRequest(LIMIT_SECONDS);
     channel
         .closeFuture()
-        .addListener(
-            closed -> {
-              body.completeExceptionally(new EOFException("the request broke off"));
-              left.complete(true);
-            });
+        .addListener(closed -> {
+          body.completeExceptionally(new EOFException("the request broke off"));
+          left.complete(true);
+        });
   }
 
   @Override
@@ -130,16 +129,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   void handleOn(Executor executor, Runnable work) {
     workers.incrementAndGet();
     try {
-      executor.execute(
-          () -> {
-            try {
-              work.run();
-            } finally {
-              if (workers.decrementAndGet() == 0 && handled) {
-                cut();
-              }
-            }
-          });
+      executor.execute(() -> {
+        try {
+          work.run();
+        } finally {
+          if (workers.decrementAndGet() == 0 && handled) {
+            cut();
+          }
+        }
+      });
     } catch (RejectedExecutionException e) {
       workers.decrementAndGet();
       throw e;

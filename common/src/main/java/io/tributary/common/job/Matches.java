@@ -42,13 +42,9 @@ final class Matches {
     List<Scores.OfClass> classes =
         IntStream.range(0, names.size())
             .filter(c -> !entities || occurs(c))
-            .mapToObj(
-                c ->
-                    scored(
-                        names.get(c),
-                        counts.get(3 * c),
-                        counts.get(3 * c + 1),
-                        counts.get(3 * c + 2)))
+            .mapToObj(c ->
+                scored(
+                    names.get(c), counts.get(3 * c), counts.get(3 * c + 1), counts.get(3 * c + 2)))
             .toList();
     Scores.OfClass all = scored("", total(0), total(1), total(2));
     double accuracy = share(counts.get(counts.size() - 1), examples);

@@ -313,13 +313,12 @@ public record ModelSpec(
     }
     parts.putAll(stated);
     Kinds.components(type)
-        .forEach(
-            (key, part) -> {
-              if (part.getType() == int.class && !parts.containsKey(key)) {
-                throw new IllegalArgumentException(
-                    "model." + key + " is missing: state it, or name a model.preset that has it");
-              }
-            });
+        .forEach((key, part) -> {
+          if (part.getType() == int.class && !parts.containsKey(key)) {
+            throw new IllegalArgumentException(
+                "model." + key + " is missing: state it, or name a model.preset that has it");
+          }
+        });
     T config = Kinds.create(type, parts);
     if (config.tokenizer().equals(TextModelConfig.BYTES) && config.vocabularySize() < BYTE_VALUES) {
       throw new IllegalArgumentException(

@@ -203,11 +203,10 @@ public record Scores(
           + (byClass == null || byClass.isEmpty() || byClass.size() > SHOWN_CLASSES
               ? ""
               : byClass.stream()
-                  .map(
-                      each ->
-                          each.name()
-                              + " "
-                              + (each.support() == 0 && entities == null ? "-" : shown(each.f1())))
+                  .map(each ->
+                      each.name()
+                          + " "
+                          + (each.support() == 0 && entities == null ? "-" : shown(each.f1())))
                   .collect(Collectors.joining(", ", " (", ")")))
           + (accuracyInterval == null
               ? ""

@@ -146,14 +146,12 @@ public record Statistics(List<Summary> columns) {
               : cells.isEmpty() ? other.width : plain(decimal(width).max(decimal(other.width)));
       Map<String, Long> all = new HashMap<>();
       Stream.of(cells, other.cells)
-          .forEach(
-              part ->
-                  part.forEach(
-                      (cell, records) ->
-                          all.merge(
-                              wider == null ? cell : bar(decimal(cell), decimal(wider)),
-                              records,
-                              Long::sum)));
+          .forEach(part ->
+              part.forEach((cell, records) ->
+                  all.merge(
+                      wider == null ? cell : bar(decimal(cell), decimal(wider)),
+                      records,
+                      Long::sum)));
       return new Summary(
           name,
           Collections.min(List.of(date, other.date)),
@@ -214,10 +212,9 @@ public record Statistics(List<Summary> columns) {
         && Stream.concat(
                 Stream.of(given.sum(), given.squares()),
                 given.width() == null ? Stream.empty() : given.cells().keySet().stream())
-            .allMatch(
-                number ->
-                    decimal(number).abs().doubleValue()
-                        <= given.count() * Feature.MAX_NUMBER * Feature.MAX_NUMBER)
+            .allMatch(number ->
+                decimal(number).abs().doubleValue()
+                    <= given.count() * Feature.MAX_NUMBER * Feature.MAX_NUMBER)
         && (asked.values() == null
             ? given.width() != null && given.cells().size() <= MAX_BARS
             : given.width() == null && asked.values().containsAll(given.cells().keySet()));
@@ -278,18 +275,17 @@ public record Statistics(List<Summary> columns) {
               column.date()));
       column
           .cells()
-          .forEach(
-              (cell, records) ->
-                  text.append(
-                      "  %-22s %9s  %s\n"
-                          .formatted(
-                              column.width() == null
-                                  ? cell
-                                  : cell
-                                      + " to under "
-                                      + plain(decimal(cell).add(decimal(column.width()))),
-                              records,
-                              "#".repeat((int) (40 * records / Math.max(1, column.count()))))));
+          .forEach((cell, records) ->
+              text.append(
+                  "  %-22s %9s  %s\n"
+                      .formatted(
+                          column.width() == null
+                              ? cell
+                              : cell
+                                  + " to under "
+                                  + plain(decimal(cell).add(decimal(column.width()))),
+                          records,
+                          "#".repeat((int) (40 * records / Math.max(1, column.count()))))));
       if (column.hidden() > 0) {
         text.append(
             "  %-22s %9s  %s\n"

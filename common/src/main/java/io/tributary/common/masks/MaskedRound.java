@@ -61,9 +61,8 @@ public record MaskedRound(String run, int round, Digest base, Digest job, Member
         members.digest().toProto(),
         ByteString.copyFrom(
             contributions.stream()
-                .map(
-                    each ->
-                        each.getSiteKey().concat(each.getNonce()).concat(each.getUpdateDigest()))
+                .map(each ->
+                    each.getSiteKey().concat(each.getNonce()).concat(each.getUpdateDigest()))
                 .toList()));
   }
 

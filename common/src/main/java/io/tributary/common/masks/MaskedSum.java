@@ -31,10 +31,9 @@ public final class MaskedSum implements ModelAggregator.Aggregate {
   private static final int UNUSED_BITS = Long.SIZE - Byte.SIZE * MaskFormat.VALUE_BYTES;
 
   private static final ThreadLocal<ByteBuffer> BUFFERS =
-      ThreadLocal.withInitial(
-          () ->
-              ByteBuffer.allocateDirect(TILE_VALUES * MaskFormat.VALUE_BYTES + Long.BYTES)
-                  .order(ByteOrder.LITTLE_ENDIAN));
+      ThreadLocal.withInitial(() ->
+          ByteBuffer.allocateDirect(TILE_VALUES * MaskFormat.VALUE_BYTES + Long.BYTES)
+              .order(ByteOrder.LITTLE_ENDIAN));
 
   private final MaskedRound round;
   private final MaskFormat format;

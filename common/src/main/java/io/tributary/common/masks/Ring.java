@@ -169,18 +169,17 @@ public final class Ring {
   /** Lagrange's interpolation of each coefficient, through at most ten points from 0 to 10. */
   static long[] interpolate(Map<Integer, long[]> points, int at) {
     long[] value = new long[N];
-    points.forEach(
-        (x, share) -> {
-          long above = 1;
-          long below = 1;
-          for (int other : points.keySet()) {
-            if (other != x) {
-              above *= at - other;
-              below *= x - other;
-            }
-          }
-          add(value, share, times(above, inverse(below)));
-        });
+    points.forEach((x, share) -> {
+      long above = 1;
+      long below = 1;
+      for (int other : points.keySet()) {
+        if (other != x) {
+          above *= at - other;
+          below *= x - other;
+        }
+      }
+      add(value, share, times(above, inverse(below)));
+    });
     return value;
   }
 

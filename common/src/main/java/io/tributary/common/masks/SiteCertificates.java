@@ -71,19 +71,18 @@ public record SiteCertificates(X509Certificate root) implements SiteVerifier {
   @Override
   public boolean holds(ByteString publicKey, ByteString text, ByteString signature) {
     return KINDS.stream()
-        .anyMatch(
-            kind -> {
-              try {
-                PublicKey key =
-                    KeyFactory.getInstance(kind)
-                        .generatePublic(new X509EncodedKeySpec(publicKey.toByteArray()));
-                Signature verifier = TlsMaterial.signature(key);
-                verifier.initVerify(key);
-                verifier.update(text.asReadOnlyByteBuffer());
-                return verifier.verify(signature.toByteArray());
-              } catch (GeneralSecurityException e) {
-                return false; // a key of another kind, or no signature at all
-              }
-            });
+        .anyMatch(kind -> {
+          try {
+            PublicKey key =
+                KeyFactory.getInstance(kind)
+                    .generatePublic(new X509EncodedKeySpec(publicKey.toByteArray()));
+            Signature verifier = TlsMaterial.signature(key);
+            verifier.initVerify(key);
+            verifier.update(text.asReadOnlyByteBuffer());
+            return verifier.verify(signature.toByteArray());
+          } catch (GeneralSecurityException e) {
+            return false; // a key of another kind, or no signature at all
+          }
+        });
   }
 }

@@ -287,12 +287,9 @@ public record AnalysisRules(
                 .flatMap(List::stream))
         .flatMap(part -> part)
         .filter(Objects::nonNull)
-        .forEach(
-            column ->
-                Checks.absent(
-                    "unseen of column " + column.name(),
-                    column.unseen(),
-                    "the covariates of trees"));
+        .forEach(column ->
+            Checks.absent(
+                "unseen of column " + column.name(), column.unseen(), "the covariates of trees"));
     event = event == null ? null : event.binary("event");
     if (method == Method.LOGISTIC) {
       outcome = outcome.binary("outcome");

@@ -116,12 +116,11 @@ public record Architecture(String type, int positions, String output, List<Tenso
       }
     }
     List<Tensor> groups = new ArrayList<>();
-    blocks.forEach(
-        (tensor, same) ->
-            groups.add(
-                same.isEmpty()
-                    ? tensor
-                    : new Tensor(tensor.name(), tensor.shape(), tensor.role(), same)));
+    blocks.forEach((tensor, same) ->
+        groups.add(
+            same.isEmpty()
+                ? tensor
+                : new Tensor(tensor.name(), tensor.shape(), tensor.role(), same)));
     return groups;
   }
 

@@ -75,11 +75,10 @@ public final class BaseFiles {
   /** The same, or a {@link UserErrorException} that says how to get one. */
   public static Path locate(BaseModel base) {
     return find(base)
-        .orElseThrow(
-            () ->
-                UserErrorException.failed(
-                    "the file %s%s of the base model %s is missing or damaged: copy it from a model directory that has it into %s, or name the model by model.from in a job's file again"
-                        .formatted(base.digest(), BaseModel.SUFFIX, base, cache())));
+        .orElseThrow(() ->
+            UserErrorException.failed(
+                "the file %s%s of the base model %s is missing or damaged: copy it from a model directory that has it into %s, or name the model by model.from in a job's file again"
+                    .formatted(base.digest(), BaseModel.SUFFIX, base, cache())));
   }
 
   /** Whether a file is this base model. It is read only once, unless it changes. */

@@ -263,13 +263,12 @@ public record TransformerConfig(
     Checks.absent(
         "model.head.pooling", head.poolsDirectly() ? head.pooling() : null, "models of texts");
     Patches.of(base)
-        .ifPresent(
-            patches ->
-                Checks.range(
-                    "model.context-length of " + base,
-                    contextLength,
-                    patches.tokens(),
-                    patches.tokens()));
+        .ifPresent(patches ->
+            Checks.range(
+                "model.context-length of " + base,
+                contextLength,
+                patches.tokens(),
+                patches.tokens()));
   }
 
   private void requireTuning() {

@@ -15,19 +15,16 @@ final class Csv {
 
   static String table(List<String> heads, List<List<Object>> rows) {
     return Stream.<List<?>>concat(Stream.of(heads), rows.stream())
-        .map(
-            row ->
-                row.stream()
-                    .map(value -> value instanceof Sheet.Figure figure ? figure.value() : value)
-                    .map(
-                        value ->
-                            value == null || value instanceof Number
-                                ? Objects.toString(value, "")
-                                : '"'
-                                    + CsvCells.text(oneLine(Cell.of(value).text()))
-                                        .replace("\"", "\"\"")
-                                    + '"')
-                    .collect(Collectors.joining(",", "", "\n")))
+        .map(row ->
+            row.stream()
+                .map(value -> value instanceof Sheet.Figure figure ? figure.value() : value)
+                .map(value ->
+                    value == null || value instanceof Number
+                        ? Objects.toString(value, "")
+                        : '"'
+                            + CsvCells.text(oneLine(Cell.of(value).text())).replace("\"", "\"\"")
+                            + '"')
+                .collect(Collectors.joining(",", "", "\n")))
         .collect(Collectors.joining());
   }
 }

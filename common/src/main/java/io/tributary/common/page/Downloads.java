@@ -53,11 +53,10 @@ final class Downloads {
   synchronized Ticket redeem(String secret) throws NotSignedInException {
     return Optional.ofNullable(tickets.remove(hash(secret)))
         .filter(ticket -> clock.millis() < ticket.endMillis())
-        .orElseThrow(
-            () ->
-                new NotSignedInException(
-                    null,
-                    "a download's address works once, within a minute: start it again on the page"));
+        .orElseThrow(() ->
+            new NotSignedInException(
+                null,
+                "a download's address works once, within a minute: start it again on the page"));
   }
 
   private static String hash(String secret) {

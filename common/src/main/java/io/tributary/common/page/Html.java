@@ -100,10 +100,9 @@ final class Html {
   private static boolean isOfFigures(List<List<Object>> rows) {
     return rows.get(0).stream().anyMatch(Sheet.Figure.class::isInstance)
         && rows.stream()
-            .noneMatch(
-                row ->
-                    row.get(row.size() - 1) instanceof String text
-                        && text.length() > MAX_FIGURE_CHARACTERS);
+            .noneMatch(row ->
+                row.get(row.size() - 1) instanceof String text
+                    && text.length() > MAX_FIGURE_CHARACTERS);
   }
 
   static String prose(String title, Look look, List<String> paragraphs) {
@@ -175,11 +174,10 @@ final class Html {
 
   private static String list(Map<String, Cell> facts) {
     StringBuilder out = new StringBuilder("<dl>");
-    facts.forEach(
-        (name, value) -> {
-          cell(value, "dd", out.append("<div><dt>").append(escaped(name)));
-          out.append("</div>");
-        });
+    facts.forEach((name, value) -> {
+      cell(value, "dd", out.append("<div><dt>").append(escaped(name)));
+      out.append("</div>");
+    });
     return out + "</dl>";
   }
 

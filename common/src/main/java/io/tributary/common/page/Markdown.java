@@ -18,12 +18,11 @@ final class Markdown {
   static String page(List<Section> sections) {
     return sections.stream()
         .filter(section -> !(section instanceof Sheet.Drawing))
-        .map(
-            section ->
-                (section instanceof Head ? "# " : "## ")
-                    + plain(section.title())
-                    + "\n\n"
-                    + section.markdown())
+        .map(section ->
+            (section instanceof Head ? "# " : "## ")
+                + plain(section.title())
+                + "\n\n"
+                + section.markdown())
         .collect(Collectors.joining("\n"));
   }
 

@@ -19,9 +19,8 @@ record Placed(Sheet.Section section, int tab, List<String> names) {
   static List<Placed> of(List<Sheet.Section> sections) {
     List<String> names =
         sections.stream()
-            .flatMap(
-                section ->
-                    section instanceof Sheet.Tab tab ? Stream.of(tab.name()) : Stream.empty())
+            .flatMap(section ->
+                section instanceof Sheet.Tab tab ? Stream.of(tab.name()) : Stream.empty())
             .toList();
     List<Placed> placed = new ArrayList<>();
     int tab = -1;
@@ -42,10 +41,9 @@ record Placed(Sheet.Section section, int tab, List<String> names) {
       return tab < 0 ? section.html() : section.html().replaceFirst(">", " data-tab=" + tab + ">");
     }
     return IntStream.range(0, names.size())
-        .mapToObj(
-            i ->
-                "<label><input type=radio name=tab value=%d%s>%s</label>"
-                    .formatted(i, i == 0 ? " checked" : "", Html.escaped(names.get(i))))
+        .mapToObj(i ->
+            "<label><input type=radio name=tab value=%d%s>%s</label>"
+                .formatted(i, i == 0 ? " checked" : "", Html.escaped(names.get(i))))
         .collect(
             Collectors.joining(
                 "", "<section class=tabs role=radiogroup aria-label=Parts>", "</section>"));

@@ -59,10 +59,9 @@ final class ReportFiles {
       }
       DurableFiles.writeAll(
           files.keySet().stream()
-              .map(
-                  file ->
-                      new DurableFiles.Entry(
-                          file, DurableFiles.Access.SHARED, out -> out.write(files.get(file))))
+              .map(file ->
+                  new DurableFiles.Entry(
+                      file, DurableFiles.Access.SHARED, out -> out.write(files.get(file))))
               .toList());
     } catch (IOException e) {
       throw failed("the report cannot be written (" + OneLine.of(e) + "): choose another place", e);

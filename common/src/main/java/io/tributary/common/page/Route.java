@@ -133,13 +133,12 @@ public record Route(
     List<String> own = segments(path);
     return own.size() == asked.size()
         && IntStream.range(0, own.size())
-            .allMatch(
-                i ->
-                    switch (own.get(i)) {
-                      case "NAME" -> true;
-                      case "N" -> asked.get(i).matches("\\d{1,18}");
-                      default -> own.get(i).equals(asked.get(i));
-                    });
+            .allMatch(i ->
+                switch (own.get(i)) {
+                  case "NAME" -> true;
+                  case "N" -> asked.get(i).matches("\\d{1,18}");
+                  default -> own.get(i).equals(asked.get(i));
+                });
   }
 
   /** What stands for NAME or N in a path that matches. */

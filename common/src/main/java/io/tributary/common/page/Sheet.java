@@ -162,15 +162,13 @@ public record Sheet(List<Section> sections) {
     private Table withoutEmptyColumns() {
       int[] filled =
           IntStream.range(0, heads.size())
-              .filter(
-                  column ->
-                      column == 0
-                          || rows.isEmpty()
-                          || rows.stream()
-                              .anyMatch(
-                                  row ->
-                                      column >= row.size()
-                                          || !Cell.of(row.get(column)).text().matches("-?")))
+              .filter(column ->
+                  column == 0
+                      || rows.isEmpty()
+                      || rows.stream()
+                          .anyMatch(row ->
+                              column >= row.size()
+                                  || !Cell.of(row.get(column)).text().matches("-?")))
               .toArray();
       return filled.length == heads.size()
           ? this
@@ -178,12 +176,11 @@ public record Sheet(List<Section> sections) {
               title,
               IntStream.of(filled).mapToObj(heads::get).toList(),
               rows.stream()
-                  .map(
-                      row ->
-                          IntStream.of(filled)
-                              .filter(column -> column < row.size())
-                              .mapToObj(row::get)
-                              .toList())
+                  .map(row ->
+                      IntStream.of(filled)
+                          .filter(column -> column < row.size())
+                          .mapToObj(row::get)
+                          .toList())
                   .toList());
     }
 

@@ -137,9 +137,8 @@ final class Svg {
     int parts = table.heads().size();
     double most =
         rows.stream()
-            .mapToDouble(
-                row ->
-                    row.stream().skip(1).mapToDouble(value -> ((Number) value).doubleValue()).sum())
+            .mapToDouble(row ->
+                row.stream().skip(1).mapToDouble(value -> ((Number) value).doubleValue()).sum())
             .max()
             .orElse(1);
     double step = (double) WIDTH / rows.size();

@@ -39,19 +39,17 @@ final class Terminal {
   static String table(List<String> heads, List<List<Object>> rows) {
     List<List<String>> lines =
         Stream.<List<?>>concat(Stream.of(heads), rows.stream())
-            .map(
-                row ->
-                    row.stream().map(value -> Sheet.oneLine(Sheet.Cell.of(value).text())).toList())
+            .map(row ->
+                row.stream().map(value -> Sheet.oneLine(Sheet.Cell.of(value).text())).toList())
             .toList();
     String format =
         IntStream.range(0, heads.size())
-            .mapToObj(
-                column ->
-                    (column == 0 ? "  %-" : "  %")
-                        + lines.stream()
-                            .mapToInt(line -> line.get(column).length())
-                            .reduce(1, Math::max)
-                        + "s")
+            .mapToObj(column ->
+                (column == 0 ? "  %-" : "  %")
+                    + lines.stream()
+                        .mapToInt(line -> line.get(column).length())
+                        .reduce(1, Math::max)
+                    + "s")
             .collect(Collectors.joining());
     return lines.stream()
         .map(line -> format.formatted(line.toArray()).stripTrailing() + "\n")

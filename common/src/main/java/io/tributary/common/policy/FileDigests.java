@@ -72,10 +72,9 @@ public final class FileDigests {
   private static Optional<JobSpec> withSites(JobSpec job, int cohort, int quorum) {
     return cohort > job.round().cohort()
         ? Optional.empty()
-        : valid(
-            () ->
-                BalancedRounds.withRateFor(job, quorum)
-                    .with(job.seed(), job.rounds(), job.round().withCohort(cohort, quorum)));
+        : valid(() ->
+            BalancedRounds.withRateFor(job, quorum)
+                .with(job.seed(), job.rounds(), job.round().withCohort(cohort, quorum)));
   }
 
   /** In masked fine-tuning, the default bound of a site's weight halves as the cohort doubles. */

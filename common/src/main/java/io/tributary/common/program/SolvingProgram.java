@@ -162,13 +162,12 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
 
   private HeadSums total(RoundStep step, MaskedSum opened) {
     return upload(step.stage().isCensus())
-        .total(
-            index -> {
-              try {
-                return opened.sum(index);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        .total(index -> {
+          try {
+            return opened.sum(index);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 }

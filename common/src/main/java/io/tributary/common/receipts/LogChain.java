@@ -154,16 +154,15 @@ public final class LogChain {
    * @return nothing when there is no entry
    */
   public Optional<Summary> summary() {
-    return last.map(
-        entry ->
-            new Summary(
-                entry.runId(),
-                nextSequence(),
-                updates,
-                entry.jobDigest(),
-                entry.resultDigest(),
-                headHash,
-                entry.publishedAt(),
-                signers));
+    return last.map(entry ->
+        new Summary(
+            entry.runId(),
+            nextSequence(),
+            updates,
+            entry.jobDigest(),
+            entry.resultDigest(),
+            headHash,
+            entry.publishedAt(),
+            signers));
   }
 }

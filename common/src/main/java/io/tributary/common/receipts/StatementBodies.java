@@ -74,11 +74,10 @@ public final class StatementBodies {
     entry.optimizerState().ifPresent(state -> body.setOptimizerStateDigest(bytes(state)));
     entry
         .opened()
-        .ifPresent(
-            opened ->
-                body.setCommitteeDigest(bytes(opened.committee()))
-                    .setOpenedKeyDigest(bytes(opened.key()))
-                    .addAllOpenedBy(opened.by()));
+        .ifPresent(opened ->
+            body.setCommitteeDigest(bytes(opened.committee()))
+                .setOpenedKeyDigest(bytes(opened.key()))
+                .addAllOpenedBy(opened.by()));
     for (LogEntry.Folded update : entry.folded()) {
       FoldedUpdate.Builder folded =
           FoldedUpdate.newBuilder()
@@ -87,9 +86,8 @@ public final class StatementBodies {
               .setWeight(update.weight());
       update
           .counted()
-          .ifPresent(
-              counted ->
-                  folded.setCountedWeight(counted.weight()).setCountedFactor(counted.factor()));
+          .ifPresent(counted ->
+              folded.setCountedWeight(counted.weight()).setCountedFactor(counted.factor()));
       body.addFolded(folded);
     }
     for (LogEntry.Dropped site : entry.dropped()) {
@@ -168,16 +166,15 @@ public final class StatementBodies {
 
   private static List<LogEntry.Folded> folded(List<FoldedUpdate> updates) {
     return updates.stream()
-        .map(
-            update ->
-                new LogEntry.Folded(
-                    update.getPseudonym(),
-                    digest(update.getUpdateDigest()),
-                    update.getWeight(),
-                    update.getCountedWeight() == 0
-                        ? Optional.empty()
-                        : Optional.of(
-                            new Counted(update.getCountedWeight(), update.getCountedFactor()))))
+        .map(update ->
+            new LogEntry.Folded(
+                update.getPseudonym(),
+                digest(update.getUpdateDigest()),
+                update.getWeight(),
+                update.getCountedWeight() == 0
+                    ? Optional.empty()
+                    : Optional.of(
+                        new Counted(update.getCountedWeight(), update.getCountedFactor()))))
         .toList();
   }
 

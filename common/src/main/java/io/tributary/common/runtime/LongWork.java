@@ -36,13 +36,12 @@ public final class LongWork implements AutoCloseable {
     return OPEN.stream()
         .filter(work -> work.doneBytes.get() >= 1_000_000)
         .findFirst()
-        .map(
-            work ->
-                work.what
-                    + ": "
-                    + work.doneBytes.get() / 1_000_000
-                    + (work.totalBytes > 0 ? " of " + work.totalBytes / 1_000_000 : "")
-                    + " MB");
+        .map(work ->
+            work.what
+                + ": "
+                + work.doneBytes.get() / 1_000_000
+                + (work.totalBytes > 0 ? " of " + work.totalBytes / 1_000_000 : "")
+                + " MB");
   }
 
   @Override

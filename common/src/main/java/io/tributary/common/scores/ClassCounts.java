@@ -138,14 +138,13 @@ public record ClassCounts(List<Long> counts, List<Long> ranks) {
     int at = histogram(classes, c);
     return ranks.isEmpty()
         ? IntStream.range(0, STEPS)
-            .mapToObj(
-                step ->
-                    new Ranking.Bin(
-                        Ranking.logit((double) step / STEPS),
-                        Ranking.logit((step + 1.0) / STEPS),
-                        false,
-                        counts.get(at + step),
-                        counts.get(at + STEPS + step)))
+            .mapToObj(step ->
+                new Ranking.Bin(
+                    Ranking.logit((double) step / STEPS),
+                    Ranking.logit((step + 1.0) / STEPS),
+                    false,
+                    counts.get(at + step),
+                    counts.get(at + STEPS + step)))
             .toList()
         : new RankHistogram(ranks).binsOf(c, classes);
   }

@@ -57,9 +57,8 @@ public record RankHistogram(List<Long> counts) {
     /** Of all that were added. */
     public List<Long> counts() {
       List<Long> counts = new ArrayList<>();
-      bins.forEach(
-          (place, bin) ->
-              Collections.addAll(counts, 2L * place + (bin.differs ? 1 : 0), bin.others, bin.own));
+      bins.forEach((place, bin) ->
+          Collections.addAll(counts, 2L * place + (bin.differs ? 1 : 0), bin.others, bin.own));
       return counts;
     }
   }

@@ -134,11 +134,10 @@ final class PersonClaims {
         Stream.of(token, userInfo)
             .flatMap(claims -> claims.entrySet().stream())
             .filter(claim -> !TECHNICAL.contains(claim.getKey()))
-            .flatMap(
-                claim ->
-                    claim.getValue() instanceof Map<?, ?> inner
-                        ? inner.keySet().stream().map(key -> claim.getKey() + "." + key)
-                        : Stream.of(claim.getKey()))
+            .flatMap(claim ->
+                claim.getValue() instanceof Map<?, ?> inner
+                    ? inner.keySet().stream().map(key -> claim.getKey() + "." + key)
+                    : Stream.of(claim.getKey()))
             .distinct()
             .sorted()
             .collect(Collectors.joining(", "));

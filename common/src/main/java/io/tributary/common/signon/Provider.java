@@ -119,11 +119,9 @@ final class Provider {
   private void requireSafe(String name, @Nullable URI endpoint) throws IOException {
     URI issuer = URI.create(config.issuer());
     if (HttpAddresses.parse(String.valueOf(endpoint))
-        .filter(
-            uri ->
-                uri.getScheme().equals("https")
-                    || (issuer.getScheme().equals("http")
-                        && issuer.getHost().equals(uri.getHost())))
+        .filter(uri ->
+            uri.getScheme().equals("https")
+                || (issuer.getScheme().equals("http") && issuer.getHost().equals(uri.getHost())))
         .isEmpty()) {
       throw unusable(
           "its %s is %s but must begin with https://"

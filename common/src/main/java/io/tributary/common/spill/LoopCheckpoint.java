@@ -51,12 +51,11 @@ public final class LoopCheckpoint {
     if (own.work().has(name)) {
       own.work()
           .read(name, own.digest())
-          .ifPresent(
-              store -> {
-                try (store) {
-                  load(own, store);
-                }
-              });
+          .ifPresent(store -> {
+            try (store) {
+              load(own, store);
+            }
+          });
     }
     return saved;
   }
@@ -118,14 +117,13 @@ public final class LoopCheckpoint {
   private void inPieces(WorkScope own, BiConsumer<BlockStore.Key, FloatBuffer> each) {
     AtomicInteger pieces = new AtomicInteger();
     try {
-      state.store(
-          values -> {
-            for (int at = 0; at < values.length; at += PIECE) {
-              each.accept(
-                  key(own, pieces.incrementAndGet()),
-                  FloatBuffer.wrap(values, at, Math.min(PIECE, values.length - at)));
-            }
-          });
+      state.store(values -> {
+        for (int at = 0; at < values.length; at += PIECE) {
+          each.accept(
+              key(own, pieces.incrementAndGet()),
+              FloatBuffer.wrap(values, at, Math.min(PIECE, values.length - at)));
+        }
+      });
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

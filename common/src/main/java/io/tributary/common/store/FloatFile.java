@@ -24,9 +24,8 @@ public final class FloatFile implements Closeable {
 
   /** One for each thread, because only the garbage collector gives direct memory back. */
   private static final ThreadLocal<ByteBuffer> PIECE =
-      ThreadLocal.withInitial(
-          () ->
-              ByteBuffer.allocateDirect(PIECE_VALUES * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN));
+      ThreadLocal.withInitial(() ->
+          ByteBuffer.allocateDirect(PIECE_VALUES * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN));
 
   private final Path path;
   private final FileChannel channel;

@@ -12,9 +12,8 @@ public final class HttpAddresses {
   public static Optional<URI> parse(String text) {
     try {
       return Optional.of(new URI(text))
-          .filter(
-              uri ->
-                  text.matches("https?://.+") && uri.getHost() != null && uri.getPort() <= 0xffff);
+          .filter(uri ->
+              text.matches("https?://.+") && uri.getHost() != null && uri.getPort() <= 0xffff);
     } catch (URISyntaxException e) {
       return Optional.empty();
     }

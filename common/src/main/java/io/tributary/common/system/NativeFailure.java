@@ -51,11 +51,10 @@ public final class NativeFailure {
         .matcher(said)
         .results()
         .findFirst()
-        .map(
-            missing ->
-                "it needs the system library "
-                    + missing.group(1)
-                    + ": install the package that has it");
+        .map(missing ->
+            "it needs the system library "
+                + missing.group(1)
+                + ": install the package that has it");
   }
 
   private static String messages(Throwable failure) {

@@ -26,14 +26,12 @@ public final class NoProxy {
     String name = plain(host);
     return name.equals("localhost")
         || Stream.of((LOOPBACK + entries).split("[,\\s]+", -1))
-            .anyMatch(
-                entry -> {
-                  Matcher parts = WITH_PORT.matcher(entry);
-                  return parts.matches()
-                      ? Integer.parseInt(parts.group(2)) == port
-                          && covers(plain(parts.group(1)), name)
-                      : covers(plain(entry), name);
-                });
+            .anyMatch(entry -> {
+              Matcher parts = WITH_PORT.matcher(entry);
+              return parts.matches()
+                  ? Integer.parseInt(parts.group(2)) == port && covers(plain(parts.group(1)), name)
+                  : covers(plain(entry), name);
+            });
   }
 
   private static String plain(String host) {

@@ -49,9 +49,8 @@ public final class TrustedRoots {
   private static List<X509Certificate> inFirstReadable(Stream<String> files) {
     return files
         .map(Path::of)
-        .filter(
-            file ->
-                Files.isRegularFile(file) && Files.isReadable(file) && file.toFile().length() > 0)
+        .filter(file ->
+            Files.isRegularFile(file) && Files.isReadable(file) && file.toFile().length() > 0)
         .findFirst()
         .map(CaBundle::read)
         .orElse(List.of());

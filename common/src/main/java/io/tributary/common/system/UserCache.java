@@ -13,11 +13,10 @@ public final class UserCache {
         .map(Path::of)
         .or(() -> variable("TRIBUTARY_CACHE"))
         .or(() -> variable("XDG_CACHE_HOME").map(all -> all.resolve("tributary")))
-        .orElseGet(
-            () ->
-                variable("HOME")
-                    .orElseGet(() -> Path.of(System.getProperty("user.home")))
-                    .resolve(".cache/tributary"));
+        .orElseGet(() ->
+            variable("HOME")
+                .orElseGet(() -> Path.of(System.getProperty("user.home")))
+                .resolve(".cache/tributary"));
   }
 
   static Optional<Path> variable(String name) {

@@ -141,20 +141,19 @@ public record ThresholdCounts(List<Long> counts) {
     long most = labels > MAX_LABELS ? examples * labels : examples;
     return counts.size() == THRESHOLDS.size() * width
         && IntStream.range(0, counts.size())
-            .allMatch(
-                i -> {
-                  long count = counts.get(i);
-                  long before = i < width ? count : counts.get(i - width);
-                  if (i % width == width - 1) {
-                    return count >= 0 && count <= examples;
-                  }
-                  return count >= 0
-                      && count <= Math.min(most, before)
-                      && switch (i % width % 3) {
-                        case 0 -> count == before;
-                        case 2 -> count <= Math.min(counts.get(i - 1), counts.get(i - 2));
-                        default -> true;
-                      };
-                });
+            .allMatch(i -> {
+              long count = counts.get(i);
+              long before = i < width ? count : counts.get(i - width);
+              if (i % width == width - 1) {
+                return count >= 0 && count <= examples;
+              }
+              return count >= 0
+                  && count <= Math.min(most, before)
+                  && switch (i % width % 3) {
+                    case 0 -> count == before;
+                    case 2 -> count <= Math.min(counts.get(i - 1), counts.get(i - 2));
+                    default -> true;
+                  };
+            });
   }
 }

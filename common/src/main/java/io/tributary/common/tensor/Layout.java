@@ -87,10 +87,9 @@ public record Layout(List<TensorSpec> tensors) {
    */
   public TensorSpec tensor(String name) {
     return find(name)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "no tensor is named " + name + " in a layout of " + tensors.size()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "no tensor is named " + name + " in a layout of " + tensors.size()));
   }
 
   /** The tensor of a name, if there is one. */
@@ -168,15 +167,14 @@ public record Layout(List<TensorSpec> tensors) {
   public Layout trainingOnly(Predicate<TensorSpec> stays) {
     return new Layout(
         tensors.stream()
-            .map(
-                t ->
-                    new TensorSpec(
-                        t.name(),
-                        t.shape(),
-                        t.offset(),
-                        t.trainable() && stays.test(t),
-                        t.initializer(),
-                        t.role()))
+            .map(t ->
+                new TensorSpec(
+                    t.name(),
+                    t.shape(),
+                    t.offset(),
+                    t.trainable() && stays.test(t),
+                    t.initializer(),
+                    t.role()))
             .toList());
   }
 
@@ -184,15 +182,9 @@ public record Layout(List<TensorSpec> tensors) {
   public Layout withRoles(Function<TensorSpec, TensorSpec.Role> role) {
     return new Layout(
         tensors.stream()
-            .map(
-                t ->
-                    new TensorSpec(
-                        t.name(),
-                        t.shape(),
-                        t.offset(),
-                        t.trainable(),
-                        t.initializer(),
-                        role.apply(t)))
+            .map(t ->
+                new TensorSpec(
+                    t.name(), t.shape(), t.offset(), t.trainable(), t.initializer(), role.apply(t)))
             .toList());
   }
 

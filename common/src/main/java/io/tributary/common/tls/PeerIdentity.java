@@ -64,16 +64,14 @@ public sealed interface PeerIdentity {
       return onlyUri(certificate)
           .map(URI::matcher)
           .filter(Matcher::matches)
-          .flatMap(
-              parts ->
-                  SiteName.ifValid(parts.group(3))
-                      .map(
-                          name ->
-                              new Person(
-                                  Objects.toString(parts.group(1), "steward"),
-                                  name,
-                                  parts.group(2),
-                                  certificate)));
+          .flatMap(parts ->
+              SiteName.ifValid(parts.group(3))
+                  .map(name ->
+                      new Person(
+                          Objects.toString(parts.group(1), "steward"),
+                          name,
+                          parts.group(2),
+                          certificate)));
     }
 
     /** The only studies whose jobs they may touch, sorted; empty if they have no such limit. */
@@ -141,10 +139,9 @@ public sealed interface PeerIdentity {
       case SITE -> new Site(siteName(certificate), certificate);
       case PERSON ->
           Person.of(certificate)
-              .orElseThrow(
-                  () ->
-                      new PeerRefusedException(
-                          Reason.WRONG_ROLE, "names no operator, steward or auditor"));
+              .orElseThrow(() ->
+                  new PeerRefusedException(
+                      Reason.WRONG_ROLE, "names no operator, steward or auditor"));
       case COORDINATOR -> new Coordinator(certificate);
       case RECEIPTS ->
           throw new PeerRefusedException(
@@ -167,10 +164,9 @@ public sealed interface PeerIdentity {
   private static SiteName siteName(X509Certificate certificate) throws PeerRefusedException {
     return onlyUri(certificate)
         .flatMap(SiteName::fromUri)
-        .orElseThrow(
-            () ->
-                new PeerRefusedException(
-                    Reason.WRONG_ROLE, "names no site (exactly one URI tributary://site/NAME)"));
+        .orElseThrow(() ->
+            new PeerRefusedException(
+                Reason.WRONG_ROLE, "names no site (exactly one URI tributary://site/NAME)"));
   }
 
   private static Optional<String> onlyUri(X509Certificate certificate) {

@@ -109,10 +109,9 @@ final class AdminChannel extends SimpleChannelInboundHandler<FullHttpResponse> {
     failure = first;
     // In the next turn: where a proxy has failed, its reason comes first.
     ctx.executor()
-        .execute(
-            () -> {
-              opened.completeExceptionally(first);
-              awaited.completeExceptionally(first);
-            });
+        .execute(() -> {
+          opened.completeExceptionally(first);
+          awaited.completeExceptionally(first);
+        });
   }
 }

@@ -138,16 +138,15 @@ public final class AdminHttp {
           .ifPresent(methods -> response.headers().set("Allow", methods));
       context
           .writeAndFlush(response)
-          .addListener(
-              written -> {
-                if (keep && written.isSuccess()) {
-                  answering = false;
-                  context.fireUserEventTriggered(new InUse());
-                  context.channel().config().setAutoRead(true);
-                } else {
-                  var unused = context.close();
-                }
-              });
+          .addListener(written -> {
+            if (keep && written.isSuccess()) {
+              answering = false;
+              context.fireUserEventTriggered(new InUse());
+              context.channel().config().setAutoRead(true);
+            } else {
+              var unused = context.close();
+            }
+          });
     }
 
     @Override

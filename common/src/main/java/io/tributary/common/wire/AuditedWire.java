@@ -204,12 +204,11 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
       case CATALOGUE -> {
         List<String> listed =
             message.getCatalogue().getDatasetsList().stream()
-                .map(
-                    each ->
-                        "%s (%d columns)"
-                            .formatted(
-                                each.getName().isEmpty() ? "the default" : each.getName(),
-                                each.getColumnsCount()))
+                .map(each ->
+                    "%s (%d columns)"
+                        .formatted(
+                            each.getName().isEmpty() ? "the default" : each.getName(),
+                            each.getColumnsCount()))
                 .toList();
         Collections.addAll(facts, "datasets", OneLine.of(String.join(", ", listed)));
         return listed.isEmpty() ? null : "listed-names";

@@ -48,7 +48,8 @@ public record Caller(
       solved-heads/2 noisy-heads/1 noisy-heads/2 encoders/1 encoders/2 decoders/1 windows/1
       prefixes/1 tables/2 tables/3 tables/4 whole-validation/1 vision/1 vision/2
       trained-tokens/1 class-weights/1 class-names/1 begin-tokens/1 min-passes/1 schedules/1
-      decoders/2 tools/1 trainer-settings/1 task-jobs/1""";
+      decoders/2 tools/1 trainer-settings/1 task-jobs/1\
+      """;
 
   /** What jobs may need of a site. */
   public static final List<String> CAPABILITIES =

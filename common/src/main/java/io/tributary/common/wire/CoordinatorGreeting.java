@@ -62,14 +62,13 @@ record CoordinatorGreeting(
         .apply(
             new Caller(
                 site.name(), hello.getHomeId(), address, capabilities(hello), hello.getEvidence()))
-        .thenApply(
-            listener ->
-                new Agreement(
-                    listener,
-                    Optional.of(answer),
-                    limits.maxControlFrameBytes(),
-                    limits.forBases().maxChunkBytes(),
-                    limits.heartbeatIntervalMillis()));
+        .thenApply(listener ->
+            new Agreement(
+                listener,
+                Optional.of(answer),
+                limits.maxControlFrameBytes(),
+                limits.forBases().maxChunkBytes(),
+                limits.heartbeatIntervalMillis()));
   }
 
   @Override
@@ -97,15 +96,14 @@ record CoordinatorGreeting(
     }
     return registrar
         .answer(Optional.ofNullable((PeerIdentity.Site) peer), request)
-        .thenApply(
-            answer -> {
-              if (peer == null) {
-                share.enrolled();
-              } else {
-                share.opened();
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (peer == null) {
+            share.enrolled();
+          } else {
+            share.opened();
+          }
+          return answer;
+        });
   }
 
   @Override

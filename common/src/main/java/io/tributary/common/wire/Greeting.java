@@ -94,11 +94,10 @@ interface Greeting {
    */
   static int agree(List<Integer> offered) {
     Optional<Integer> common = VERSIONS.stream().filter(offered::contains).findFirst();
-    return common.orElseThrow(
-        () ->
-            new ProtocolException(
-                RefusalCode.REFUSAL_CODE_INCOMPATIBLE_VERSION,
-                "the coordinator speaks protocol versions %s, the site offers %s: upgrade the older side"
-                    .formatted(VERSIONS, offered.stream().limit(MAX_LISTED).toList())));
+    return common.orElseThrow(() ->
+        new ProtocolException(
+            RefusalCode.REFUSAL_CODE_INCOMPATIBLE_VERSION,
+            "the coordinator speaks protocol versions %s, the site offers %s: upgrade the older side"
+                .formatted(VERSIONS, offered.stream().limit(MAX_LISTED).toList())));
   }
 }

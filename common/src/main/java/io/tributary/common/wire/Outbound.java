@@ -125,13 +125,12 @@ final class Outbound {
     int frameBytes = Frame.PREFIX_BYTES + message.getSerializedSize();
     context
         .writeAndFlush(FrameEncoder.control(context.alloc(), message))
-        .addListener(
-            written -> {
-              waitingControlBytes.addAndGet(-reservedBytes);
-              if (written.isSuccess()) {
-                bytesSent.addAndGet(frameBytes);
-              }
-            });
+        .addListener(written -> {
+          waitingControlBytes.addAndGet(-reservedBytes);
+          if (written.isSuccess()) {
+            bytesSent.addAndGet(frameBytes);
+          }
+        });
   }
 
   /** Shows the peer that this side is alive, unless it can see so already. */
@@ -242,21 +241,20 @@ final class Outbound {
     budget.written(bytes);
     context
         .write(frame)
-        .addListener(
-            write -> {
-              transfer.inFlight--;
-              chunkBytesInFlight -= bytes;
-              budget.gone(bytes);
-              if (held) {
-                scheduleTurn();
-              }
-              if (write.isSuccess()) {
-                var unusedSent = bytesSent.addAndGet(bytes);
-                completeIfTaken(transfer);
-              } else {
-                transfer.done.completeExceptionally(write.cause());
-              }
-            });
+        .addListener(write -> {
+          transfer.inFlight--;
+          chunkBytesInFlight -= bytes;
+          budget.gone(bytes);
+          if (held) {
+            scheduleTurn();
+          }
+          if (write.isSuccess()) {
+            var unusedSent = bytesSent.addAndGet(bytes);
+            completeIfTaken(transfer);
+          } else {
+            transfer.done.completeExceptionally(write.cause());
+          }
+        });
     return bytes;
   }
 

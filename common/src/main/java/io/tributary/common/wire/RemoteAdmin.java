@@ -64,12 +64,11 @@ public final class RemoteAdmin {
       return askUntilAnswered(method, path, body, repeatable);
     } finally {
       CompletableFuture.delayedExecutor(IDLE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-          .execute(
-              () -> {
-                if (request == requests.get()) {
-                  Daemons.start("admin-idle", () -> disconnectAfter(request));
-                }
-              });
+          .execute(() -> {
+            if (request == requests.get()) {
+              Daemons.start("admin-idle", () -> disconnectAfter(request));
+            }
+          });
     }
   }
 

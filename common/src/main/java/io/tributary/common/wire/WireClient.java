@@ -155,11 +155,10 @@ public final class WireClient implements AutoCloseable {
                   millis,
                   TimeUnit.MILLISECONDS);
       var unused =
-          answer.whenComplete(
-              (given, failure) -> {
-                late.cancel(false);
-                var unusedClose = context.close();
-              });
+          answer.whenComplete((given, failure) -> {
+            late.cancel(false);
+            var unusedClose = context.close();
+          });
     }
 
     @Override
@@ -171,9 +170,8 @@ public final class WireClient implements AutoCloseable {
         // In the next turn: where a proxy has failed, its reason comes first.
         context
             .executor()
-            .execute(
-                () ->
-                    answer.completeExceptionally(new WireConnectException(refused.reason(), null)));
+            .execute(() ->
+                answer.completeExceptionally(new WireConnectException(refused.reason(), null)));
       }
     }
 
@@ -289,12 +287,11 @@ public final class WireClient implements AutoCloseable {
     dialing.addListener(explain);
     Channel channel = dialing.channel();
     var unused =
-        connected.whenComplete(
-            (connection, failure) -> {
-              if (connected.isCancelled()) {
-                var unusedClose = channel.close();
-              }
-            });
+        connected.whenComplete((connection, failure) -> {
+          if (connected.isCancelled()) {
+            var unusedClose = channel.close();
+          }
+        });
   }
 
   private void secure(

@@ -469,15 +469,14 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
 
   @Override
   public void close(String reason) {
-    onEventLoop(
-        () -> {
-          if (state == State.OPEN) {
-            leave(reason);
-            linger();
-          } else {
-            end(reason);
-          }
-        });
+    onEventLoop(() -> {
+      if (state == State.OPEN) {
+        leave(reason);
+        linger();
+      } else {
+        end(reason);
+      }
+    });
   }
 
   /** Waits until the channel has closed and the listener has heard of it; not on the event loop. */

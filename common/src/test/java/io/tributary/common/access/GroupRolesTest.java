@@ -208,9 +208,8 @@ class GroupRolesTest {
         .hasMessageContaining("fixed address");
     assertThatThrownBy(() -> SignOnChecks.atSite(read(FILE), 7444, null))
         .hasMessageEndingWith("must be one of steward, viewer");
-    assertThatThrownBy(
-            () ->
-                SignOnChecks.atSite(read(site.replace("steward", "viewer, studies: [a]")), 1, null))
+    assertThatThrownBy(() ->
+            SignOnChecks.atSite(read(site.replace("steward", "viewer, studies: [a]")), 1, null))
         .hasMessageContaining("belongs to a coordinator's file only");
   }
 
@@ -228,9 +227,8 @@ class GroupRolesTest {
         .hasMessageContainingAll("nothing was revoked", "(sso 7)");
     assertThat(signIns.revoke(named)).hasSize(2);
     for (Passes page : List.of(passes, start(FILE, 0))) {
-      hers.forEach(
-          pass ->
-              assertThatThrownBy(() -> page.visitor(pass, null)).hasMessageContaining("has ended"));
+      hers.forEach(pass ->
+          assertThatThrownBy(() -> page.visitor(pass, null)).hasMessageContaining("has ended"));
       assertThat(signIns.list(new Passes.Rules() {}))
           .map(SignIns.SignIn::who)
           .containsExactly(page.visitor(his, null).who());

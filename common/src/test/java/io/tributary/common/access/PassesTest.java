@@ -91,10 +91,8 @@ class PassesTest {
     for (String secret : List.of("admin.zzzzzzzzz-1f.f51f8f39cf033f046cb4500fce5b56c7", token)) {
       assertThat(passes.visitor(passes.exchange(secret), null).role()).isEqualTo(Role.VIEWER);
     }
-    assertThatThrownBy(
-            () ->
-                passes.exchange(
-                    Claim.until(end, Claim.Kind.ADMIN, List.of("user eve")).signed(token)))
+    assertThatThrownBy(() ->
+            passes.exchange(Claim.until(end, Claim.Kind.ADMIN, List.of("user eve")).signed(token)))
         .isInstanceOf(NotSignedInException.class);
   }
 

@@ -79,12 +79,10 @@ class CheckedMeanTest {
   void aClusterCountsAsOneMachineDoes(double factor, long most) throws IOException {
     List<FoldInput> inputs = round(0, 10, 2, 9_000, factor);
     Map<Digest, Double> norms = new HashMap<>();
-    inputs.forEach(
-        input ->
-            norms.put(
-                input.digest(),
-                Math.sqrt(
-                    Arrays.stream(MemoryUpdates.values(input, VALUES)).map(x -> x * x).sum())));
+    inputs.forEach(input ->
+        norms.put(
+            input.digest(),
+            Math.sqrt(Arrays.stream(MemoryUpdates.values(input, VALUES)).map(x -> x * x).sum())));
     FoldCounts counts =
         UpdateTiles.countsByNorms(
             new CheckedMean(BOUNDED, true, 0),

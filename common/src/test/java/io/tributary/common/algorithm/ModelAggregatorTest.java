@@ -196,14 +196,13 @@ class ModelAggregatorTest {
         .containsExactly(UpdateTiles.MAX_OPEN_UPDATES + 3 * 3, 0, UpdateTiles.MAX_OPEN_UPDATES + 1);
 
     UpdateSource missing = UpdateSource.file(directory.resolve("missing"));
-    assertThatThrownBy(
-            () ->
-                fold.fold(
-                    base,
-                    List.of(
-                        new FoldInput(counting, 1, FIRST),
-                        new FoldInput(missing, 1, Digest.sha256(new byte[1]))),
-                    directory.resolve("out")))
+    assertThatThrownBy(() ->
+            fold.fold(
+                base,
+                List.of(
+                    new FoldInput(counting, 1, FIRST),
+                    new FoldInput(missing, 1, Digest.sha256(new byte[1]))),
+                directory.resolve("out")))
         .isInstanceOf(java.nio.file.NoSuchFileException.class);
     assertThat(counts[1]).isZero();
   }

@@ -65,17 +65,15 @@ final class NaiveRules {
             * median(
                 IntStream.range(0, x.length)
                     .boxed()
-                    .flatMapToDouble(
-                        i ->
-                            DoubleStream.generate(() -> Math.sqrt(squared(x[i])))
-                                .limit((long) times[i]))
+                    .flatMapToDouble(i ->
+                        DoubleStream.generate(() -> Math.sqrt(squared(x[i])))
+                            .limit((long) times[i]))
                     .toArray());
     return Arrays.stream(x)
-        .map(
-            row -> {
-              double factor = Math.min(1, longest / Math.sqrt(squared(row)));
-              return Arrays.stream(row).map(value -> value * factor).toArray();
-            })
+        .map(row -> {
+          double factor = Math.min(1, longest / Math.sqrt(squared(row)));
+          return Arrays.stream(row).map(value -> value * factor).toArray();
+        })
         .toArray(double[][]::new);
   }
 

@@ -24,11 +24,10 @@ class PooledCellsTest {
   private static List<double[]> rows(IntToDoubleFunction first, IntToDoubleFunction second) {
     Random random = new Random(1);
     return IntStream.range(0, 360)
-        .mapToObj(
-            i ->
-                new double[] {
-                  first.applyAsDouble(i), second.applyAsDouble(i), random.nextGaussian(), i % 3
-                })
+        .mapToObj(i ->
+            new double[] {
+              first.applyAsDouble(i), second.applyAsDouble(i), random.nextGaussian(), i % 3
+            })
         .toList();
   }
 

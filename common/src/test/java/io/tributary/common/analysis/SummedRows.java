@@ -28,18 +28,16 @@ public final class SummedRows {
   public static List<SiteRows> sites(AnalysisPlan plan, List<double[]> rows) {
     int width = plan.rules().columnNames().size();
     return IntStream.range(0, plan.sites())
-        .mapToObj(
-            site ->
-                new SiteRows(
-                    plan.rules(),
-                    IntStream.range(0, width)
-                        .mapToObj(
-                            c ->
-                                rows.stream()
-                                    .filter(row -> row[width] == site)
-                                    .mapToDouble(row -> row[c])
-                                    .toArray())
-                        .toList()))
+        .mapToObj(site ->
+            new SiteRows(
+                plan.rules(),
+                IntStream.range(0, width)
+                    .mapToObj(c ->
+                        rows.stream()
+                            .filter(row -> row[width] == site)
+                            .mapToDouble(row -> row[c])
+                            .toArray())
+                    .toList()))
         .toList();
   }
 

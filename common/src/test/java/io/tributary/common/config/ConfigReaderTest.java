@@ -151,10 +151,9 @@ class ConfigReaderTest {
           "{\"retries\": \u202e\u001b}",
           "\u0000"
         }) {
-      assertThatThrownBy(
-              () ->
-                  ConfigReader.readJson(
-                      json.getBytes(StandardCharsets.UTF_8), Outer.class, "the offered job"))
+      assertThatThrownBy(() ->
+              ConfigReader.readJson(
+                  json.getBytes(StandardCharsets.UTF_8), Outer.class, "the offered job"))
           .isInstanceOf(UserErrorException.class)
           .satisfies(e -> assertThat(e.getMessage()).matches("the offered job[ -~]+"));
     }

@@ -53,9 +53,8 @@ class HeadSolverTest {
   @Test
   void sitesThatWithholdTheirTrainingLossGetTheSameHead() {
     float[] head =
-        records.solved(
-            (tried, census) ->
-                records.total(tried, census, n -> n % 2, HeadSums::withholdTrainingLoss));
+        records.solved((tried, census) ->
+            records.total(tried, census, n -> n % 2, HeadSums::withholdTrainingLoss));
     assertThat(records.logits(head))
         .containsExactly(records.logits(records.solved(records::pooled)), within(0.02));
   }

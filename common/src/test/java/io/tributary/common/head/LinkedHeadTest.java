@@ -62,9 +62,8 @@ class LinkedHeadTest {
     LogLink link = new LogLink(level);
     float[] head = solved(link, false, 1);
     Map.of(0, at0, 1, at1, 6, at6, 10, at10)
-        .forEach(
-            (i, right) ->
-                assertThat(predicted(link, head, i)).isCloseTo(right, withinPercentage(0.1)));
+        .forEach((i, right) ->
+            assertThat(predicted(link, head, i)).isCloseTo(right, withinPercentage(0.1)));
   }
 
   @ParameterizedTest
@@ -83,13 +82,12 @@ class LinkedHeadTest {
     LogLink link = new LogLink(0.3);
     List<HeadRecord> site =
         IntStream.range(0, 9_000)
-            .mapToObj(
-                i ->
-                    new HeadRecord(
-                        List.of(row(i)),
-                        List.of(target(link, i % 20 < (i % 3 == 0 ? 4 : 1) ? 1_000 : 0)),
-                        1,
-                        1))
+            .mapToObj(i ->
+                new HeadRecord(
+                    List.of(row(i)),
+                    List.of(target(link, i % 20 < (i % 3 == 0 ? 4 : 1) ? 1_000 : 0)),
+                    1,
+                    1))
             .toList();
     float[] head =
         new NoisyExchanges(shape(link), false, NoisyVersion.SECOND, 8.86, 3)

@@ -174,11 +174,9 @@ class NoisyHeadSolverTest {
 
     assertThat(
             IntStream.range(0, 1_000)
-                .filter(
-                    i ->
-                        AnswerSums.mostProbable(
-                                answer(shape, head, ofClass(i % 10).vectors().get(0)))
-                            == i % 10)
+                .filter(i ->
+                    AnswerSums.mostProbable(answer(shape, head, ofClass(i % 10).vectors().get(0)))
+                        == i % 10)
                 .count())
         .isGreaterThan(950);
   }

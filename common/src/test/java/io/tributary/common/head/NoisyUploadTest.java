@@ -44,9 +44,8 @@ class NoisyUploadTest {
       NoisyUpload upload = new NoisyUpload(SHAPE, random.nextInt(3, 1_001), NoisyUpload.Form.WHOLE);
       int bound = upload.maxRecords();
       List<double[]> two =
-          Stream.generate(
-                  () ->
-                      NoisySum.withNoise(random.doubles(LENGTH, -bound, bound).toArray(), 3, noise))
+          Stream.generate(() ->
+                  NoisySum.withNoise(random.doubles(LENGTH, -bound, bound).toArray(), 3, noise))
               .limit(2)
               .toList();
       double[] total = two.get(0).clone();

@@ -224,8 +224,8 @@ class ModelHistoryTest {
     DpSgd stored =
         Json.MAPPER.readValue(
             """
- {"epsilon": %s, "delta": 1e-5, "plannedRounds": 1, "dataSettings": [], "noisyHead": true, "epsilonWithTrust": 3}
- """
+            {"epsilon": %s, "delta": 1e-5, "plannedRounds": 1, "dataSettings": [], "noisyHead": true, "epsilonWithTrust": 3}
+            """
                 .formatted(epsilon),
             DpSgd.class);
     assertThat(

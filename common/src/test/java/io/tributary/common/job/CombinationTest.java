@@ -30,24 +30,24 @@ class CombinationTest {
       delimiter = '|',
       textBlock =
           """
-      algorithm: {name: scaffold};privacy: {masked: true} | needs single updates
-      algorithm: {name: feddyn};privacy: {masked: true} | needs single updates
-      algorithm: {name: ditto};privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | privacy.protect record
-      update: {encoding: int8};privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | privacy.protect record
-      algorithm: {name: fednova};aggregation: {rule: median} | its formula is a mean
-      algorithm: {name: q-fedavg};aggregation: {max-share: 0.4} | aggregation.max-share
-      algorithm: {name: scaffold};local: {learning-rate: 0.1, steps: 2} | state local.optimizer: sgd
-      algorithm: {name: scaffold};server: {optimizer: adam} | server.optimizer adam
-      algorithm: {name: scaffold, sites: 3} | state the number of all sites
-      algorithm: {name: scaffold, alpha: 1} | algorithm.alpha is 1
-      algorithm: {name: ditto};keep: best | newest round only
-      algorithm: {name: ditto};model: {preset: gpt-tiny, personal: ['*.bias']} | model.personal
-      algorithm: {name: fedbuff} | round.over-selection 1
-      algorithm: {name: fedbuff};round: {cohort: 2, over-selection: 2};update: {encoding: top-k} | late work does not
-      algorithm: {name: fedbuff};round: {cohort: 2, over-selection: 2};evaluate: {target-accuracy: 0.9} | late sites do not evaluate
-      model: {preset: gpt-tiny, personal: [haed]} | no trained tensor has such a name
-      model: {preset: gpt-tiny, personal: ['*']} | would share nothing
-      """)
+          algorithm: {name: scaffold};privacy: {masked: true} | needs single updates
+          algorithm: {name: feddyn};privacy: {masked: true} | needs single updates
+          algorithm: {name: ditto};privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | privacy.protect record
+          update: {encoding: int8};privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | privacy.protect record
+          algorithm: {name: fednova};aggregation: {rule: median} | its formula is a mean
+          algorithm: {name: q-fedavg};aggregation: {max-share: 0.4} | aggregation.max-share
+          algorithm: {name: scaffold};local: {learning-rate: 0.1, steps: 2} | state local.optimizer: sgd
+          algorithm: {name: scaffold};server: {optimizer: adam} | server.optimizer adam
+          algorithm: {name: scaffold, sites: 3} | state the number of all sites
+          algorithm: {name: scaffold, alpha: 1} | algorithm.alpha is 1
+          algorithm: {name: ditto};keep: best | newest round only
+          algorithm: {name: ditto};model: {preset: gpt-tiny, personal: ['*.bias']} | model.personal
+          algorithm: {name: fedbuff} | round.over-selection 1
+          algorithm: {name: fedbuff};round: {cohort: 2, over-selection: 2};update: {encoding: top-k} | late work does not
+          algorithm: {name: fedbuff};round: {cohort: 2, over-selection: 2};evaluate: {target-accuracy: 0.9} | late sites do not evaluate
+          model: {preset: gpt-tiny, personal: [haed]} | no trained tensor has such a name
+          model: {preset: gpt-tiny, personal: ['*']} | would share nothing
+          """)
   void whatDoesNotFitIsRefusedWithTheReason(String lines, String reason) {
     assertThatThrownBy(() -> job(lines))
         .isInstanceOf(UserErrorException.class)

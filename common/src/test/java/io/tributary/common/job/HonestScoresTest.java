@@ -80,10 +80,8 @@ class HonestScoresTest {
   private static double variance(double[] own, double[] others) {
     double[] places =
         Arrays.stream(own)
-            .map(
-                p ->
-                    Arrays.stream(others).map(q -> (Math.signum(p - q) + 1) / 2).sum()
-                        / others.length)
+            .map(p ->
+                Arrays.stream(others).map(q -> (Math.signum(p - q) + 1) / 2).sum() / others.length)
             .toArray();
     return org.apache.commons.math3.stat.StatUtils.variance(places) / own.length;
   }
@@ -99,9 +97,8 @@ class HonestScoresTest {
     for (AnswerSums sums : List.of(counter.sums(), counter.sums().withRanks(List.of()))) {
       assertThat(sums.scores(TWO, 100_000).calibration().groups())
           .hasSizeGreaterThan(7)
-          .allSatisfy(
-              group ->
-                  assertThat(group.observed()).isCloseTo(group.predicted() / 2, within(0.006)));
+          .allSatisfy(group ->
+              assertThat(group.observed()).isCloseTo(group.predicted() / 2, within(0.006)));
     }
   }
 

@@ -159,12 +159,11 @@ class JobSpecTest {
 
   @Test
   void aMisspeltPresetForTablesIsBlamedAndNotTheFeatures() {
-    assertThatThrownBy(
-            () ->
-                JobSpec.fromYaml(
-                    "{name: t, rounds: 1, round: {cohort: 1}, local: {learning-rate: 1, steps: 1},"
-                        + " data: {features: [{name: x, range: [0, 1]}], label: {name: y, classes:"
-                        + " [a, b]}}, model: {preset: logistic-regresion}}"))
+    assertThatThrownBy(() ->
+            JobSpec.fromYaml(
+                "{name: t, rounds: 1, round: {cohort: 1}, local: {learning-rate: 1, steps: 1},"
+                    + " data: {features: [{name: x, range: [0, 1]}], label: {name: y, classes:"
+                    + " [a, b]}}, model: {preset: logistic-regresion}}"))
         .hasMessageContainingAll("model.preset is logistic-regresion", "logistic-regression");
   }
 }

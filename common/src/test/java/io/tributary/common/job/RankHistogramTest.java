@@ -15,13 +15,13 @@ class RankHistogramTest {
   private static final JobSpec JOB =
       JobSpec.fromYaml(
           """
-      name: rare
-      rounds: 1
-      model: {preset: logistic-regression}
-      data: {features: [{name: x, range: [0, 1]}], label: {name: y, classes: [fine, fraud]}}
-      local: {learning-rate: 1, steps: 1}
-      round: {cohort: 1}
-      """);
+          name: rare
+          rounds: 1
+          model: {preset: logistic-regression}
+          data: {features: [{name: x, range: [0, 1]}], label: {name: y, classes: [fine, fraud]}}
+          local: {learning-rate: 1, steps: 1}
+          round: {cohort: 1}
+          """);
   private final Random random = new Random(1);
   private final List<List<Double>> scores = List.of(new ArrayList<>(), new ArrayList<>());
 

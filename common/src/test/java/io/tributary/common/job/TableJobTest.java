@@ -98,10 +98,9 @@ class TableJobTest {
       }
       double pairs =
           byLabel.get(1).stream()
-              .flatMapToDouble(
-                  ill ->
-                      byLabel.get(0).stream()
-                          .mapToDouble(healthy -> (Math.signum(ill - healthy) + 1) / 2))
+              .flatMapToDouble(ill ->
+                  byLabel.get(0).stream()
+                      .mapToDouble(healthy -> (Math.signum(ill - healthy) + 1) / 2))
               .average()
               .orElseThrow();
       assertThat(all.scores(job.data(), 90).auc()).isCloseTo(pairs, within(1e-12));

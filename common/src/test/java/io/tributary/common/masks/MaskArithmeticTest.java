@@ -126,12 +126,11 @@ class MaskArithmeticTest {
       assertThat(sum.prepare())
           .containsExactlyInAnyOrderElementsOf(set.stream().map(Contribution::getNonce).toList());
       return present.stream()
-          .flatMap(
-              x -> {
-                long[] pads = Ring.unpack(round.answer(key(x - 1), set));
-                pads[7] += x == liar ? 1 : 0;
-                return sum.answered(x, Ring.pack(pads)).stream();
-              })
+          .flatMap(x -> {
+            long[] pads = Ring.unpack(round.answer(key(x - 1), set));
+            pads[7] += x == liar ? 1 : 0;
+            return sum.answered(x, Ring.pack(pads)).stream();
+          })
           .findFirst();
     }
   }

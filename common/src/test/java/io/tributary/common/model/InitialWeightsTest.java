@@ -58,26 +58,25 @@ class InitialWeightsTest {
                 {"name": "j", "rounds": 1, "round": {"cohort": 1},
                  "model": {"preset": "cnn", "initializer": "pytorch"},
                  "data": {"image": {"width": 8, "height": 8}, "label": {"classes": ["a", "b"]}},
-                 "local": {"learning-rate": 0.1, "steps": 1}}"""
+                 "local": {"learning-rate": 0.1, "steps": 1}}\
+                """
                     .getBytes(StandardCharsets.UTF_8))
             .modelConfig()
             .layout();
     float[] weights = InitialWeights.create(layout, 1);
     Map.of("layer.0.weight", 25, "layer.3.weight", 800, "layer.7.bias", 256, "output.weight", 512)
-        .forEach(
-            (name, inputs) -> {
-              TensorSpec tensor =
-                  layout.tensors().stream()
-                      .filter(each -> each.name().equals(name))
-                      .findFirst()
-                      .orElseThrow();
-              float[] drawn =
-                  Arrays.copyOfRange(weights, (int) tensor.offset(), (int) tensor.end());
-              for (float value : drawn) {
-                assertThat(Math.abs(value) * Math.sqrt(inputs)).isLessThan(1.0001);
-              }
-              assertThat(deviation(drawn) * Math.sqrt(3.0 * inputs)).isCloseTo(1, within(0.07));
-            });
+        .forEach((name, inputs) -> {
+          TensorSpec tensor =
+              layout.tensors().stream()
+                  .filter(each -> each.name().equals(name))
+                  .findFirst()
+                  .orElseThrow();
+          float[] drawn = Arrays.copyOfRange(weights, (int) tensor.offset(), (int) tensor.end());
+          for (float value : drawn) {
+            assertThat(Math.abs(value) * Math.sqrt(inputs)).isLessThan(1.0001);
+          }
+          assertThat(deviation(drawn) * Math.sqrt(3.0 * inputs)).isCloseTo(1, within(0.07));
+        });
   }
 
   @Test

@@ -107,9 +107,8 @@ class TransformerLayoutTest {
 
   @Test
   void combinationsThatMakeNoSenseAreRefusedWithTheReason() {
-    assertThatThrownBy(
-            () ->
-                SMALL.edit().head(HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true)).build())
+    assertThatThrownBy(() ->
+            SMALL.edit().head(HeadRules.languageModel(HeadRules.Kind.MASKED_LM, true)).build())
         .hasMessageContaining("model.head.kind is masked-lm but model.stack is decoder");
     assertThatThrownBy(() -> SMALL.edit().attention(AttentionRules.grouped(2)).build())
         .hasMessage(

@@ -51,11 +51,10 @@ class DisclosureTest {
                     SiteLimits.getDescriptor(),
                     DatasetLimits.getDescriptor(),
                     ConversationFit.getDescriptor())
-                .map(
-                    message ->
-                        message.getFields().stream()
-                            .map(FieldDescriptor::getName)
-                            .collect(Collectors.joining(" "))))
+                .map(message ->
+                    message.getFields().stream()
+                        .map(FieldDescriptor::getName)
+                        .collect(Collectors.joining(" "))))
         .as("describe the new field in Disclosure, and then list it here")
         .containsExactly(
             "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values merged_columns lacking least_cell common_values conversations dropping_columns",

@@ -90,11 +90,10 @@ class CertifiedVerifierTest {
   @Test
   void theCertificateIsJudgedAtTheStatementsOwnTime() throws StatementException {
     TlsMaterial longExpired =
-        AUTHORITY.receipts(
-            builder ->
-                builder
-                    .notBefore(Statements.TIME.minus(Duration.ofHours(1)))
-                    .notAfter(Statements.TIME.plus(Duration.ofHours(1))));
+        AUTHORITY.receipts(builder ->
+            builder
+                .notBefore(Statements.TIME.minus(Duration.ofHours(1)))
+                .notAfter(Statements.TIME.plus(Duration.ofHours(1))));
     assertThat(VERIFIER.receipt(signedWith(longExpired))).isEqualTo(Statements.receipt());
     for (UnaryOperator<CertificateBuilder> outOfDate :
         List.<UnaryOperator<CertificateBuilder>>of(

@@ -41,16 +41,13 @@ class Ed25519ReceiptSignerTest {
   @Test
   void nothingIsSignedThatNobodyCouldVerify() {
     ReceiptSigner notary = AUTHORITY.notary();
-    assertThatThrownBy(
-            () ->
-                notary.sign(Statements.receiptAt(SigningAuthority.TO.plus(Duration.ofSeconds(1)))))
+    assertThatThrownBy(() ->
+            notary.sign(Statements.receiptAt(SigningAuthority.TO.plus(Duration.ofSeconds(1)))))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("certificate expired at 2027-01-01T00:00:00Z")
         .hasMessageContaining("Nothing is lost");
-    assertThatThrownBy(
-            () ->
-                notary.sign(
-                    Statements.receiptAt(SigningAuthority.FROM.minus(Duration.ofSeconds(1)))))
+    assertThatThrownBy(() ->
+            notary.sign(Statements.receiptAt(SigningAuthority.FROM.minus(Duration.ofSeconds(1)))))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("not valid before");
   }

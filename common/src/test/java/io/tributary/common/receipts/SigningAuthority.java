@@ -22,17 +22,16 @@ final class SigningAuthority {
   static final Instant TO = Instant.parse("2027-01-01T00:00:00Z");
 
   private final X509Bundle root =
-      made(
-          () ->
-              new CertificateBuilder()
-                  .ecp256()
-                  .subject("CN=root " + UUID.randomUUID())
-                  .setIsCertificateAuthority(true)
-                  .setPathLengthConstraint(OptionalInt.of(0))
-                  .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
-                  .notBefore(Instant.parse("2020-01-01T00:00:00Z"))
-                  .notAfter(Instant.parse("2040-01-01T00:00:00Z"))
-                  .buildSelfSigned());
+      made(() ->
+          new CertificateBuilder()
+              .ecp256()
+              .subject("CN=root " + UUID.randomUUID())
+              .setIsCertificateAuthority(true)
+              .setPathLengthConstraint(OptionalInt.of(0))
+              .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+              .notBefore(Instant.parse("2020-01-01T00:00:00Z"))
+              .notAfter(Instant.parse("2040-01-01T00:00:00Z"))
+              .buildSelfSigned());
 
   X509Certificate root() {
     return root.getCertificate();
@@ -53,18 +52,17 @@ final class SigningAuthority {
   /** What claims to be a receipt signer's, with another role in its certificate. */
   TlsMaterial material(UnaryOperator<CertificateBuilder> change, String extendedKeyUsage) {
     X509Bundle issued =
-        made(
-            () ->
-                change
-                    .apply(
-                        new CertificateBuilder()
-                            .algorithm(Algorithm.ed25519)
-                            .subject("CN=receipts")
-                            .setKeyUsage(true, KeyUsage.digitalSignature)
-                            .addExtendedKeyUsage(extendedKeyUsage)
-                            .notBefore(FROM)
-                            .notAfter(TO))
-                    .buildIssuedBy(root));
+        made(() ->
+            change
+                .apply(
+                    new CertificateBuilder()
+                        .algorithm(Algorithm.ed25519)
+                        .subject("CN=receipts")
+                        .setKeyUsage(true, KeyUsage.digitalSignature)
+                        .addExtendedKeyUsage(extendedKeyUsage)
+                        .notBefore(FROM)
+                        .notAfter(TO))
+                .buildIssuedBy(root));
     return new TlsMaterial(
         CertificateRole.RECEIPTS,
         root(),

@@ -94,15 +94,14 @@ class StatementBodiesTest {
         1,
         Statements.digest("base"),
         IntStream.range(0, folded)
-            .mapToObj(
-                i ->
-                    new LogEntry.Folded(
-                        "%032x".formatted(i),
-                        Statements.digest("u" + i),
-                        i + 1,
-                        sequence % 3 == 0
-                            ? Optional.empty()
-                            : Optional.of(new Counted(Math.min(i + 1, 5), 1.0 / (i + 1)))))
+            .mapToObj(i ->
+                new LogEntry.Folded(
+                    "%032x".formatted(i),
+                    Statements.digest("u" + i),
+                    i + 1,
+                    sequence % 3 == 0
+                        ? Optional.empty()
+                        : Optional.of(new Counted(Math.min(i + 1, 5), 1.0 / (i + 1)))))
             .toList(),
         IntStream.range(folded, folded + dropped)
             .mapToObj(i -> new LogEntry.Dropped("%032x".formatted(i), "late", reason))
@@ -137,13 +136,12 @@ class StatementBodiesTest {
     assertThat(plain.getAllFields().keySet())
         .extracting(field -> field.getNumber())
         .isSubsetOf(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
-    assertThatThrownBy(
-            () ->
-                StatementBodies.entry(
-                    LogEntryBody.newBuilder(plain)
-                        .setOptimizerStateDigest(ByteString.copyFrom(new byte[31]))
-                        .build()
-                        .toByteString()))
+    assertThatThrownBy(() ->
+            StatementBodies.entry(
+                LogEntryBody.newBuilder(plain)
+                    .setOptimizerStateDigest(ByteString.copyFrom(new byte[31]))
+                    .build()
+                    .toByteString()))
         .isInstanceOf(StatementException.class)
         .hasMessageContaining("32 bytes");
   }
@@ -263,51 +261,48 @@ class StatementBodiesTest {
   @Test
   void entryZeroNamesNoSitesAndNoAttempt() {
     LogEntry first = Statements.first();
-    assertThatThrownBy(
-            () ->
-                new LogEntry(
-                    first.runId(),
-                    0,
-                    LogEntry.NOTHING,
-                    first.jobDigest(),
-                    1,
-                    LogEntry.NOTHING,
-                    List.of(),
-                    List.of(),
-                    first.resultDigest(),
-                    Optional.empty(),
-                    first.publishedAt()))
+    assertThatThrownBy(() ->
+            new LogEntry(
+                first.runId(),
+                0,
+                LogEntry.NOTHING,
+                first.jobDigest(),
+                1,
+                LogEntry.NOTHING,
+                List.of(),
+                List.of(),
+                first.resultDigest(),
+                Optional.empty(),
+                first.publishedAt()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("no attempt");
-    assertThatThrownBy(
-            () ->
-                new LogEntry(
-                    first.runId(),
-                    0,
-                    LogEntry.NOTHING,
-                    first.jobDigest(),
-                    0,
-                    LogEntry.NOTHING,
-                    List.of(),
-                    List.of(),
-                    first.resultDigest(),
-                    Optional.of(Statements.digest("state")),
-                    first.publishedAt()))
+    assertThatThrownBy(() ->
+            new LogEntry(
+                first.runId(),
+                0,
+                LogEntry.NOTHING,
+                first.jobDigest(),
+                0,
+                LogEntry.NOTHING,
+                List.of(),
+                List.of(),
+                first.resultDigest(),
+                Optional.of(Statements.digest("state")),
+                first.publishedAt()))
         .hasMessageContaining("entry 0 has no optimizer state");
-    assertThatThrownBy(
-            () ->
-                new LogEntry(
-                    first.runId(),
-                    0,
-                    LogEntry.NOTHING,
-                    first.jobDigest(),
-                    0,
-                    LogEntry.NOTHING,
-                    Statements.folded(0, "north"),
-                    Collections.emptyList(),
-                    first.resultDigest(),
-                    Optional.empty(),
-                    first.publishedAt()))
+    assertThatThrownBy(() ->
+            new LogEntry(
+                first.runId(),
+                0,
+                LogEntry.NOTHING,
+                first.jobDigest(),
+                0,
+                LogEntry.NOTHING,
+                Statements.folded(0, "north"),
+                Collections.emptyList(),
+                first.resultDigest(),
+                Optional.empty(),
+                first.publishedAt()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("entry 0 names no sites");
   }
@@ -315,16 +310,15 @@ class StatementBodiesTest {
   @Test
   void aReceiptIsForTrainingOnly() {
     Receipt receipt = Statements.receipt();
-    assertThatThrownBy(
-            () ->
-                new Receipt(
-                    new TaskId(Statements.RUN, 1, 1, TaskId.Kind.EVALUATE),
-                    receipt.site(),
-                    receipt.pseudonym(),
-                    receipt.updateDigest(),
-                    1,
-                    receipt.baseDigest(),
-                    Statements.TIME))
+    assertThatThrownBy(() ->
+            new Receipt(
+                new TaskId(Statements.RUN, 1, 1, TaskId.Kind.EVALUATE),
+                receipt.site(),
+                receipt.pseudonym(),
+                receipt.updateDigest(),
+                1,
+                receipt.baseDigest(),
+                Statements.TIME))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("training");
   }

@@ -77,13 +77,12 @@ final class Statements {
 
   static List<LogEntry.Folded> folded(int sequence, String... sites) {
     return Stream.of(sites)
-        .map(
-            site ->
-                new LogEntry.Folded(
-                    PSEUDONYMS.of(new SiteName(site)),
-                    digest(site + " " + sequence),
-                    100,
-                    Optional.empty()))
+        .map(site ->
+            new LogEntry.Folded(
+                PSEUDONYMS.of(new SiteName(site)),
+                digest(site + " " + sequence),
+                100,
+                Optional.empty()))
         .sorted((a, b) -> a.pseudonym().compareTo(b.pseudonym()))
         .toList();
   }
@@ -92,16 +91,15 @@ final class Statements {
   static List<SignedStatement> log(ReceiptSigner notary, int rounds) {
     List<SignedStatement> log = new ArrayList<>(List.of(notary.sign(first())));
     IntStream.rangeClosed(1, rounds)
-        .forEach(
-            round ->
-                log.add(
-                    notary.sign(
-                        entry(
-                            round,
-                            StatementBodies.hash(log.get(round - 1)),
-                            "north",
-                            "south",
-                            "east"))));
+        .forEach(round ->
+            log.add(
+                notary.sign(
+                    entry(
+                        round,
+                        StatementBodies.hash(log.get(round - 1)),
+                        "north",
+                        "south",
+                        "east"))));
     return log;
   }
 

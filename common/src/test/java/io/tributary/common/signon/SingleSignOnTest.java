@@ -174,11 +174,10 @@ class SingleSignOnTest {
         .contains("Signed ID token expected");
     byte[] known = provider.key.toECPublicKey().getEncoded();
     assertThat(
-            signIn(
-                url -> {
-                  JWTClaimsSet claims = provider.claims(url, ADA);
-                  return FakeProvider.signed(claims, JWSAlgorithm.HS256, new MACSigner(known));
-                }))
+            signIn(url -> {
+              JWTClaimsSet claims = provider.claims(url, ADA);
+              return FakeProvider.signed(claims, JWSAlgorithm.HS256, new MACSigner(known));
+            }))
         .contains("Another algorithm expected");
     assertThat(signIn(url -> "no token")).contains("gives no readable tokens");
   }

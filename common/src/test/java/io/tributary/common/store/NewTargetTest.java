@@ -53,23 +53,21 @@ class NewTargetTest {
   /** As on a full disk: part of it is written when writing fails. */
   @Test
   void nothingIsLeftOfWhatFails() {
-    assertThatThrownBy(
-            () ->
-                NewTarget.directory(
-                    target,
-                    unfinished -> {
-                      fill(unfinished);
-                      throw new IOException("No space left on device");
-                    }))
+    assertThatThrownBy(() ->
+            NewTarget.directory(
+                target,
+                unfinished -> {
+                  fill(unfinished);
+                  throw new IOException("No space left on device");
+                }))
         .hasMessage("No space left on device");
-    assertThatThrownBy(
-            () ->
-                NewTarget.file(
-                    target,
-                    out -> {
-                      out.write(TEXT);
-                      throw new IOException("No space left on device");
-                    }))
+    assertThatThrownBy(() ->
+            NewTarget.file(
+                target,
+                out -> {
+                  out.write(TEXT);
+                  throw new IOException("No space left on device");
+                }))
         .hasMessage("No space left on device");
     assertThat(parent).isEmptyDirectory();
   }
@@ -107,24 +105,22 @@ class NewTargetTest {
 
   @Test
   void whatAppearsMeanwhileStays() {
-    assertThatThrownBy(
-            () ->
-                NewTarget.file(
-                    target,
-                    out -> {
-                      out.write(TEXT);
-                      Files.writeString(target, "other");
-                    }))
+    assertThatThrownBy(() ->
+            NewTarget.file(
+                target,
+                out -> {
+                  out.write(TEXT);
+                  Files.writeString(target, "other");
+                }))
         .isInstanceOf(FileAlreadyExistsException.class);
-    assertThatThrownBy(
-            () ->
-                NewTarget.directory(
-                    parent.resolve("directory"),
-                    unfinished -> {
-                      fill(unfinished);
-                      Files.createDirectory(parent.resolve("directory"));
-                      fill(parent.resolve("directory"));
-                    }))
+    assertThatThrownBy(() ->
+            NewTarget.directory(
+                parent.resolve("directory"),
+                unfinished -> {
+                  fill(unfinished);
+                  Files.createDirectory(parent.resolve("directory"));
+                  fill(parent.resolve("directory"));
+                }))
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(target).hasContent("other");
   }

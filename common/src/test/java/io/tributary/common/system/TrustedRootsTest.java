@@ -17,12 +17,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TrustedRootsTest {
   private static final String ROOTS =
       """
-    root() {
-      openssl ecparam -name prime256v1 -genkey -param_enc $2 -out $1.key
-      openssl req -x509 -key $1.key -subj /CN=test-$1 -out $1
-    }
-    root a named_curve; root b named_curve; root odd explicit
-    """;
+      root() {
+        openssl ecparam -name prime256v1 -genkey -param_enc $2 -out $1.key
+        openssl req -x509 -key $1.key -subj /CN=test-$1 -out $1
+      }
+      root a named_curve; root b named_curve; root odd explicit
+      """;
 
   @TempDir Path directory;
 

@@ -30,23 +30,20 @@ class TagDecoderTest {
     assertThat(decoder.tags())
         .isEqualTo(
             IntStream.range(0, (int) Math.pow(5, logits.length))
-                .mapToObj(
-                    code ->
-                        IntStream.range(0, logits.length)
-                            .map(word -> code / (int) Math.pow(5, word) % 5)
-                            .toArray())
-                .filter(
-                    tags ->
-                        IntStream.of(tags)
-                            .mapToObj(NAMES::get)
-                            .collect(Collectors.joining())
-                            .matches("(O|B-a(I-a)*|B-b(I-b)*)*"))
+                .mapToObj(code ->
+                    IntStream.range(0, logits.length)
+                        .map(word -> code / (int) Math.pow(5, word) % 5)
+                        .toArray())
+                .filter(tags ->
+                    IntStream.of(tags)
+                        .mapToObj(NAMES::get)
+                        .collect(Collectors.joining())
+                        .matches("(O|B-a(I-a)*|B-b(I-b)*)*"))
                 .max(
-                    Comparator.comparingDouble(
-                        tags ->
-                            IntStream.range(0, tags.length)
-                                .mapToDouble(word -> logits[word][tags[word]])
-                                .sum()))
+                    Comparator.comparingDouble(tags ->
+                        IntStream.range(0, tags.length)
+                            .mapToDouble(word -> logits[word][tags[word]])
+                            .sum()))
                 .orElseThrow());
   }
 

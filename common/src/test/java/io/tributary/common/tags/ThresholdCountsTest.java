@@ -48,10 +48,9 @@ class ThresholdCountsTest {
         .isEqualTo(
             ThresholdCounts.THRESHOLDS.stream()
                 .sorted(Comparator.comparingDouble(each -> Math.abs(2 * each - highest)))
-                .filter(
-                    each ->
-                        4 * ofTrue.size() * Math.pow(highest - f1.applyAsDouble(each), 2)
-                            <= highest * (1 - highest))
+                .filter(each ->
+                    4 * ofTrue.size() * Math.pow(highest - f1.applyAsDouble(each), 2)
+                        <= highest * (1 - highest))
                 .findFirst());
   }
 

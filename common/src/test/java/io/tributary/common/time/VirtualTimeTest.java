@@ -28,11 +28,10 @@ class VirtualTimeTest {
 
   @Test
   void whatIsAskedForNowRunsAfterWhatWasAskedForBefore() {
-    time.execute(
-        () -> {
-          saw("first");
-          time.execute(() -> saw("third"));
-        });
+    time.execute(() -> {
+      saw("first");
+      time.execute(() -> saw("third"));
+    });
     time.execute(() -> saw("second"));
     assertThat(time.runUntil(() -> seen.size() == 3)).isTrue();
     assertThat(seen).containsExactly("first@0", "second@0", "third@0");
@@ -79,10 +78,9 @@ class VirtualTimeTest {
     other.start();
     other.join();
     assertThatIllegalStateException()
-        .isThrownBy(
-            () -> {
-              throw (RuntimeException) thrown.get();
-            })
+        .isThrownBy(() -> {
+          throw (RuntimeException) thrown.get();
+        })
         .withMessageContaining("stranger");
   }
 }

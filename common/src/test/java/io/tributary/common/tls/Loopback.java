@@ -74,42 +74,40 @@ final class Loopback implements AutoCloseable {
     End atCoordinator = new End(GREETING, ANSWER);
     End atSite = new End(ANSWER, GREETING);
     Channel server =
-        open(
-            () ->
-                new ServerBootstrap()
-                    .group(group)
-                    .channel(NioServerSocketChannel.class)
-                    .childHandler(
-                        new ChannelInitializer<>() {
-                          @Override
-                          protected void initChannel(Channel channel) {
-                            channel
-                                .pipeline()
-                                .addLast(TlsContexts.accepting(coordinator, channel.alloc()))
-                                .addLast(PeerGate.atCoordinator(Clock.systemUTC()))
-                                .addLast(atCoordinator);
-                          }
-                        })
-                    .bind(InetAddress.getLoopbackAddress(), 0));
+        open(() ->
+            new ServerBootstrap()
+                .group(group)
+                .channel(NioServerSocketChannel.class)
+                .childHandler(
+                    new ChannelInitializer<>() {
+                      @Override
+                      protected void initChannel(Channel channel) {
+                        channel
+                            .pipeline()
+                            .addLast(TlsContexts.accepting(coordinator, channel.alloc()))
+                            .addLast(PeerGate.atCoordinator(Clock.systemUTC()))
+                            .addLast(atCoordinator);
+                      }
+                    })
+                .bind(InetAddress.getLoopbackAddress(), 0));
     try {
       InetSocketAddress address = (InetSocketAddress) server.localAddress();
       Channel client =
-          open(
-              () ->
-                  new Bootstrap()
-                      .group(group)
-                      .channel(NioSocketChannel.class)
-                      .handler(
-                          new ChannelInitializer<>() {
-                            @Override
-                            protected void initChannel(Channel channel) {
-                              channel
-                                  .pipeline()
-                                  .addLast(site.facing(address.getPort()))
-                                  .addLast(atSite);
-                            }
-                          })
-                      .connect(address));
+          open(() ->
+              new Bootstrap()
+                  .group(group)
+                  .channel(NioSocketChannel.class)
+                  .handler(
+                      new ChannelInitializer<>() {
+                        @Override
+                        protected void initChannel(Channel channel) {
+                          channel
+                              .pipeline()
+                              .addLast(site.facing(address.getPort()))
+                              .addLast(atSite);
+                        }
+                      })
+                  .connect(address));
       try {
         return new Outcome(
             atCoordinator.verdict.get(120, TimeUnit.SECONDS),

@@ -50,11 +50,10 @@ class PeerGateTest {
     assertThat(events)
         .hasSize(2)
         .contains(failed)
-        .anyMatch(
-            event ->
-                event instanceof PeerGate.Refused refused
-                    && refused.reason().contains("fed.example:7443")
-                    && refused.reason().contains("alert unknown_ca"));
+        .anyMatch(event ->
+            event instanceof PeerGate.Refused refused
+                && refused.reason().contains("fed.example:7443")
+                && refused.reason().contains("alert unknown_ca"));
   }
 
   @Test

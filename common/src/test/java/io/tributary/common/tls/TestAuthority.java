@@ -17,17 +17,16 @@ final class TestAuthority {
 
   TestAuthority(String name) {
     this.root =
-        make(
-            () ->
-                new CertificateBuilder()
-                    .ecp256()
-                    .subject("CN=" + name)
-                    .setIsCertificateAuthority(true)
-                    .setPathLengthConstraint(OptionalInt.of(0))
-                    .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
-                    .notBefore(Instant.now().minus(Duration.ofDays(100)))
-                    .notAfter(Instant.now().plus(Duration.ofDays(100)))
-                    .buildSelfSigned());
+        make(() ->
+            new CertificateBuilder()
+                .ecp256()
+                .subject("CN=" + name)
+                .setIsCertificateAuthority(true)
+                .setPathLengthConstraint(OptionalInt.of(0))
+                .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+                .notBefore(Instant.now().minus(Duration.ofDays(100)))
+                .notAfter(Instant.now().plus(Duration.ofDays(100)))
+                .buildSelfSigned());
   }
 
   X509Certificate root() {
@@ -74,13 +73,12 @@ final class TestAuthority {
 
   static TlsMaterial selfSigned(CertificateRole role, X509Certificate root, String sanUri) {
     X509Bundle bundle =
-        make(
-            () ->
-                endEntity("self")
-                    .addExtendedKeyUsage(role.extendedKeyUsage())
-                    .addSanUriName(URI.create(sanUri))
-                    .setIsCertificateAuthority(true) // the builder signs nothing else by itself
-                    .buildSelfSigned());
+        make(() ->
+            endEntity("self")
+                .addExtendedKeyUsage(role.extendedKeyUsage())
+                .addSanUriName(URI.create(sanUri))
+                .setIsCertificateAuthority(true) // the builder signs nothing else by itself
+                .buildSelfSigned());
     return new TlsMaterial(
         role, root, List.of(bundle.getCertificate()), bundle.getKeyPair().getPrivate());
   }

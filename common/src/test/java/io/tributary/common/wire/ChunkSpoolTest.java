@@ -278,14 +278,13 @@ class ChunkSpoolTest {
         CountDownLatch begun = new CountDownLatch(1);
         AtomicBoolean appended = new AtomicBoolean();
         Future<?> spooled =
-            disk.submit(
-                () -> {
-                  do {
-                    spool.write(0, front);
-                    begun.countDown();
-                  } while (!appended.get());
-                  return null;
-                });
+            disk.submit(() -> {
+              do {
+                spool.write(0, front);
+                begun.countDown();
+              } while (!appended.get());
+              return null;
+            });
         begun.await();
         for (int at = chunkBytes; at < received.length; at += 256) {
           buffer.writeBytes(source, at, 256);

@@ -18,11 +18,10 @@ import org.junit.jupiter.api.Test;
 class ConnectionQuotaTest {
   private final ConnectionQuota quota =
       new ConnectionQuota(
-          Limits.with(
-              l -> {
-                l.connections = 6;
-                l.handshakes = 4;
-              }));
+          Limits.with(l -> {
+            l.connections = 6;
+            l.handshakes = 4;
+          }));
 
   private static EmbeddedChannel from(String address) {
     return new EmbeddedChannel() {

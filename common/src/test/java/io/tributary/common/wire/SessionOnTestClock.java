@@ -27,12 +27,11 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class SessionOnTestClock {
   static final TaskId TASK = new TaskId("run", 1, 1, TaskId.Kind.TRAIN);
   static final WireLimits LIMITS =
-      Limits.with(
-          l -> {
-            l.highWater = 64 << 10;
-            l.lowWater = 32 << 10;
-            l.transfers = 2;
-          });
+      Limits.with(l -> {
+        l.highWater = 64 << 10;
+        l.lowWater = 32 << 10;
+        l.transfers = 2;
+      });
 
   final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
   final RecordingListener listener = new RecordingListener();

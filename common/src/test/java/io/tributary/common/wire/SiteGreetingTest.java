@@ -60,11 +60,10 @@ class SiteGreetingTest {
 
   @Test
   void refusesAnythingButAWelcomeOfItsVersion() {
-    assertThatThrownBy(
-            () ->
-                greeting.check(
-                    COORDINATOR,
-                    Envelope.newBuilder().setHeartbeat(Heartbeat.getDefaultInstance()).build()))
+    assertThatThrownBy(() ->
+            greeting.check(
+                COORDINATOR,
+                Envelope.newBuilder().setHeartbeat(Heartbeat.getDefaultInstance()).build()))
         .isInstanceOf(ProtocolException.class)
         .hasMessage("the first message of a coordinator must be WELCOME but is HEARTBEAT");
     assertThatThrownBy(() -> judge(GOOD.toBuilder().setProtocolVersion(2).build()))

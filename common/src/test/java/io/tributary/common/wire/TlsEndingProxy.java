@@ -42,13 +42,12 @@ final class TlsEndingProxy implements AutoCloseable {
     listening =
         tls.getServerSocketFactory().createServerSocket(0, 50, InetAddress.getLoopbackAddress());
     ((SSLServerSocket) listening).setEnabledProtocols(new String[] {"TLSv1.2"});
-    start(
-        () -> {
-          while (true) {
-            Socket site = listening.accept();
-            start(() -> carry(site, upstreamPort));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket site = listening.accept();
+        start(() -> carry(site, upstreamPort));
+      }
+    });
   }
 
   /** Adds a line of X-Forwarded-For to a request. */
@@ -78,12 +77,11 @@ final class TlsEndingProxy implements AutoCloseable {
       upstream
           .getOutputStream()
           .write(edit.apply(head(site.getInputStream())).getBytes(ISO_8859_1));
-      start(
-          () -> {
-            try (upstream) {
-              return site.getInputStream().transferTo(upstream.getOutputStream());
-            }
-          });
+      start(() -> {
+        try (upstream) {
+          return site.getInputStream().transferTo(upstream.getOutputStream());
+        }
+      });
       return upstream.getInputStream().transferTo(site.getOutputStream());
     }
   }

@@ -251,11 +251,10 @@ class WireServerTest {
     server.close();
     server =
         start(
-            Limits.with(
-                l -> {
-                  l.handshakes = 2;
-                  l.handshakeMillis = 500; // ends those that nobody drives out
-                }));
+            Limits.with(l -> {
+              l.handshakes = 2;
+              l.handshakeMillis = 500; // ends those that nobody drives out
+            }));
     List<RawPeer> silent = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       silent.add(RawPeer.plain(server.port()));
@@ -361,16 +360,15 @@ class WireServerTest {
     InetSocketAddress taken =
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
     SslContext tls = federation.coordinator();
-    assertThatThrownBy(
-            () ->
-                WireServer.start(
-                    taken,
-                    tls,
-                    WireLimits.DEFAULT,
-                    "test 1",
-                    this::admit,
-                    Registrar.NONE,
-                    Clock.systemUTC()))
+    assertThatThrownBy(() ->
+            WireServer.start(
+                taken,
+                tls,
+                WireLimits.DEFAULT,
+                "test 1",
+                this::admit,
+                Registrar.NONE,
+                Clock.systemUTC()))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("cannot listen on")
         .hasMessageContaining(":" + server.port())

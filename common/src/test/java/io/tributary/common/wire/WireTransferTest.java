@@ -36,11 +36,10 @@ class WireTransferTest {
   private static final TaskId TASK = new TaskId("run", 1, 1, TaskId.Kind.TRAIN);
   private static final int CHUNK_BYTES = 64 << 10;
   private static final WireLimits LIMITS =
-      Limits.with(
-          l -> {
-            l.highWater = 256 << 10;
-            l.lowWater = 128 << 10;
-          });
+      Limits.with(l -> {
+        l.highWater = 256 << 10;
+        l.lowWater = 128 << 10;
+      });
 
   private final Federation federation;
   @TempDir Path directory;

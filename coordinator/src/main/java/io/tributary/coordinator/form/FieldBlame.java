@@ -27,48 +27,37 @@ final class FieldBlame {
             .results()
             .flatMap(key -> named(key.group(), fields).stream())
             .findFirst()
-            .or(
-                () ->
-                    fields.stream()
-                        .filter(
-                            field ->
-                                field.type() == Field.Type.COLUMNS
-                                    && message.startsWith("analysis names the column"))
-                        .findFirst())
+            .or(() ->
+                fields.stream()
+                    .filter(field ->
+                        field.type() == Field.Type.COLUMNS
+                            && message.startsWith("analysis names the column"))
+                    .findFirst())
             .or(() -> ofColumn(message, fields, yaml))
-            .or(
-                () ->
-                    PLACE
-                        .matcher(first)
-                        .results()
-                        .findFirst()
-                        .map(place -> place.group(1))
-                        .map(line -> yaml.fieldAt(Integer.parseInt(line)))
-                        .map(
-                            field ->
-                                message.startsWith("column ") ? levelsOf(field, fields) : field));
+            .or(() ->
+                PLACE
+                    .matcher(first)
+                    .results()
+                    .findFirst()
+                    .map(place -> place.group(1))
+                    .map(line -> yaml.fieldAt(Integer.parseInt(line)))
+                    .map(field -> message.startsWith("column ") ? levelsOf(field, fields) : field));
     return new Draft.Problem(
         blamed.map(Field::key).orElse(null),
         KEY.matcher(message)
-            .replaceAll(
-                key ->
-                    named(key.group(), fields)
-                        .map(field -> "“" + field.label() + "”")
-                        .orElse(key.group())));
+            .replaceAll(key ->
+                named(key.group(), fields)
+                    .map(field -> "“" + field.label() + "”")
+                    .orElse(key.group())));
   }
 
   /** The label is checked without a line number, and is known by its column's name. */
   private static Optional<Field> ofColumn(String message, List<Field> fields, FormYaml yaml) {
     return named("data.label.name", fields)
-        .filter(
-            label ->
-                COLUMN
-                    .matcher(message)
-                    .results()
-                    .anyMatch(column -> yaml.has(label, column.group(1))))
-        .flatMap(
-            label ->
-                named("data.label.classes", fields).or(() -> named("data.label.range", fields)));
+        .filter(label ->
+            COLUMN.matcher(message).results().anyMatch(column -> yaml.has(label, column.group(1))))
+        .flatMap(label ->
+            named("data.label.classes", fields).or(() -> named("data.label.range", fields)));
   }
 
   private static Optional<Field> named(String key, List<Field> fields) {

@@ -34,19 +34,17 @@ final class FormYaml {
                     value -> path(value.getKey()).get(depth),
                     LinkedHashMap::new,
                     Collectors.toList()));
-    groups.forEach(
-        (key, members) -> {
-          Field first = members.get(0).getKey();
-          boolean leaf = path(first).size() == depth + 1;
-          for (String line :
-              (key + ": " + (leaf ? members.get(0).getValue() : "")).lines().toList()) {
-            lines.add("  ".repeat(depth) + line.stripTrailing());
-            owners.add(first);
-          }
-          if (!leaf) {
-            write(members, depth + 1);
-          }
-        });
+    groups.forEach((key, members) -> {
+      Field first = members.get(0).getKey();
+      boolean leaf = path(first).size() == depth + 1;
+      for (String line : (key + ": " + (leaf ? members.get(0).getValue() : "")).lines().toList()) {
+        lines.add("  ".repeat(depth) + line.stripTrailing());
+        owners.add(first);
+      }
+      if (!leaf) {
+        write(members, depth + 1);
+      }
+    });
   }
 
   private static List<String> path(Field field) {

@@ -61,11 +61,10 @@ public record Template(String id, String title, String about, List<Field> fields
     return Known.ALL.stream()
         .filter(template -> template.id.equals(id))
         .findFirst()
-        .orElseThrow(
-            () ->
-                UserErrorException.usage(
-                    "the template is '%s' but must be one of %s"
-                        .formatted(OneLine.of(id), Known.ALL.stream().map(Template::id).toList())));
+        .orElseThrow(() ->
+            UserErrorException.usage(
+                "the template is '%s' but must be one of %s"
+                    .formatted(OneLine.of(id), Known.ALL.stream().map(Template::id).toList())));
   }
 
   private Template withCohort(int sites) {
@@ -74,11 +73,10 @@ public record Template(String id, String title, String about, List<Field> fields
         title,
         about,
         fields.stream()
-            .map(
-                field ->
-                    field.key().equals(COHORT) && !field.optional()
-                        ? Kinds.with(field, "value", String.valueOf(sites))
-                        : field)
+            .map(field ->
+                field.key().equals(COHORT) && !field.optional()
+                    ? Kinds.with(field, "value", String.valueOf(sites))
+                    : field)
             .toList());
   }
 }

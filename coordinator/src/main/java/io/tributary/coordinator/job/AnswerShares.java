@@ -55,9 +55,8 @@ public final class AnswerShares {
   /** Names the sites with a loss and no count. They may be just those that the model fails. */
   public static List<String> uncounted(RoundRecord.HeldOut scored) {
     return scored.sites().stream()
-        .filter(
-            site ->
-                scored.rightAnswers() != null && site.loss() != null && site.rightAnswers() == null)
+        .filter(site ->
+            scored.rightAnswers() != null && site.loss() != null && site.rightAnswers() == null)
         .map(RoundRecord.SiteLoss::site)
         .toList();
   }

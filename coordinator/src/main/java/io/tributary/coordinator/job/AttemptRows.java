@@ -31,15 +31,14 @@ final class AttemptRows {
   /** Tasks as rows; what a site does within an open task is not kept. */
   static List<TaskRow> rows(SiteTasks tasks) {
     List<TaskRow> rows = new ArrayList<>();
-    tasks.forEach(
-        (site, task) ->
-            rows.add(
-                new TaskRow(
-                    site,
-                    task.attempt(),
-                    stored(task.state()),
-                    task.state().reason(),
-                    task.rejoins())));
+    tasks.forEach((site, task) ->
+        rows.add(
+            new TaskRow(
+                site,
+                task.attempt(),
+                stored(task.state()),
+                task.state().reason(),
+                task.rejoins())));
     return rows;
   }
 
@@ -134,11 +133,10 @@ final class AttemptRows {
     return switch (row.state()) {
       case DURABLE ->
           upload
-              .<SiteState>map(
-                  found ->
-                      found.state() == UploadRow.State.FOLDED
-                          ? new SiteState.Folded(receipt(found))
-                          : new SiteState.Durable(receipt(found)))
+              .<SiteState>map(found ->
+                  found.state() == UploadRow.State.FOLDED
+                      ? new SiteState.Folded(receipt(found))
+                      : new SiteState.Durable(receipt(found)))
               .orElseGet(() -> new SiteState.Dropped("its durable update was taken out"));
       case REFUSED -> SiteState.Refused.ofOlderRow(row.reason());
       case TaskRow.DECLINED ->

@@ -188,11 +188,10 @@ public final class AwaitedSites {
   public boolean onlyWaits() {
     return job.open()
         .map(Phase::state)
-        .map(
-            now ->
-                now instanceof RoundState.Waiting
-                    || now instanceof RoundState.Opening
-                    || now instanceof EvaluationState.Gathering)
+        .map(now ->
+            now instanceof RoundState.Waiting
+                || now instanceof RoundState.Opening
+                || now instanceof EvaluationState.Gathering)
         .orElse(cancelGathering != null || afterHold != null);
   }
 

@@ -211,11 +211,10 @@ public final class BestRound {
     List<JobNote> notes = new ArrayList<>();
     kept(true)
         .flatMap(record -> AnswerShares.of(record.heldOut()))
-        .ifPresent(
-            shares -> {
-              notes.addAll(shares.notes());
-              adviceOn(shares).map(JobNote::result).ifPresent(notes::add);
-            });
+        .ifPresent(shares -> {
+          notes.addAll(shares.notes());
+          adviceOn(shares).map(JobNote::result).ifPresent(notes::add);
+        });
     if (best.round() != latest.round()) {
       notes.add(JobNote.result(earlierBest()));
       otherScorers().map(JobNote::warning).ifPresent(notes::add);
@@ -264,10 +263,9 @@ public final class BestRound {
     return roundsByScorers.entrySet().stream()
         .filter(other -> !other.getKey().equals(own))
         .findFirst()
-        .map(
-            other ->
-                "different sites scored round %s (%s of them) and round %s (%s), so rounds are compared on the sites that they share, if any"
-                    .formatted(other.getValue(), other.getKey().size(), best.round(), own.size()));
+        .map(other ->
+            "different sites scored round %s (%s of them) and round %s (%s), so rounds are compared on the sites that they share, if any"
+                .formatted(other.getValue(), other.getKey().size(), best.round(), own.size()));
   }
 
   private static Set<String> scorers(RoundRecord record) {

@@ -77,21 +77,20 @@ public final class BoundedSites {
   void roundPublished(Optional<SignedStatement> entry) {
     Set<SiteName> before = Set.copyOf(named.keySet());
     take(entry.map(List::of).orElseGet(() -> ledger.log(job.runId(), next, 1)));
-    named.forEach(
-        (site, pseudonym) -> {
-          Streak streak = streaks.get(pseudonym);
-          if (!before.contains(site) && reason(site).isPresent()) {
-            boolean halved =
-                streak.counted().weight() * streak.counted().factor() < streak.claimed() / 2.0;
-            Logs.at(
-                LOG,
-                halved ? Level.WARN : Level.INFO,
-                "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/reference/algorithms.md",
-                job.runId(),
-                site,
-                streak.sentence());
-          }
-        });
+    named.forEach((site, pseudonym) -> {
+      Streak streak = streaks.get(pseudonym);
+      if (!before.contains(site) && reason(site).isPresent()) {
+        boolean halved =
+            streak.counted().weight() * streak.counted().factor() < streak.claimed() / 2.0;
+        Logs.at(
+            LOG,
+            halved ? Level.WARN : Level.INFO,
+            "job={} site={} {}. It is much larger than the others, has other data, or lies: see docs/reference/algorithms.md",
+            job.runId(),
+            site,
+            streak.sentence());
+      }
+    });
   }
 
   private void take(List<SignedStatement> entries) {
@@ -147,17 +146,16 @@ public final class BoundedSites {
     sites.forEach(site -> all.put(site.site(), site));
     for (SiteName name : named.keySet()) {
       reason(name)
-          .ifPresent(
-              why -> {
-                JobStatus.Site site =
-                    all.getOrDefault(
-                        name.value(),
-                        new JobStatus.Site(name.value(), false, "idle", null, null, null, 0));
-                all.put(
+          .ifPresent(why -> {
+            JobStatus.Site site =
+                all.getOrDefault(
                     name.value(),
-                    Kinds.with(
-                        site, "reason", site.reason() == null ? why : site.reason() + "; " + why));
-              });
+                    new JobStatus.Site(name.value(), false, "idle", null, null, null, 0));
+            all.put(
+                name.value(),
+                Kinds.with(
+                    site, "reason", site.reason() == null ? why : site.reason() + "; " + why));
+          });
     }
     return List.copyOf(all.values());
   }

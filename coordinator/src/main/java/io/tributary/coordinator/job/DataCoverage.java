@@ -119,15 +119,12 @@ public final class DataCoverage {
               + " to encode them, and solves the head on their vectors.");
     }
     return plannedTraining()
-        .map(
-            sentence ->
-                sentence
-                    + (Trait.ENCODES_RECORDS.holdsFor(job)
-                        ? " Before and after that, it encodes "
-                            + encoded()
-                            + " and solves the head."
-                        : "")
-                    + fittedRounds());
+        .map(sentence ->
+            sentence
+                + (Trait.ENCODES_RECORDS.holdsFor(job)
+                    ? " Before and after that, it encodes " + encoded() + " and solves the head."
+                    : "")
+                + fittedRounds());
   }
 
   private String fittedRounds() {

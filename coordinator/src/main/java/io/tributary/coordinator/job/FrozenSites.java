@@ -60,10 +60,8 @@ final class FrozenSites {
   /** Returns the sites that have refused in round 0, with their reasons. */
   Map<SiteName, Attendance.Standing> refusing() {
     Map<SiteName, Attendance.Standing> declined = new HashMap<>();
-    refusals.forEach(
-        (site, why) ->
-            declined.put(
-                new SiteName(site), new Attendance.Standing(Attendance.Kind.DECLINED, why)));
+    refusals.forEach((site, why) ->
+        declined.put(new SiteName(site), new Attendance.Standing(Attendance.Kind.DECLINED, why)));
     return declined;
   }
 
@@ -96,10 +94,9 @@ final class FrozenSites {
         0,
         null,
         answers.stream()
-            .map(
-                site ->
-                    new RoundRecord.SiteLoss(
-                        site.site(), site.state(), site.reason(), null, null, null, null))
+            .map(site ->
+                new RoundRecord.SiteLoss(
+                    site.site(), site.state(), site.reason(), null, null, null, null))
             .toList());
   }
 
@@ -151,9 +148,8 @@ final class FrozenSites {
         "missing: "
             + sites.stream()
                 .map(SiteName::new)
-                .filter(
-                    site ->
-                        !roster.connected().contains(site) || roster.excluded().containsKey(site))
+                .filter(site ->
+                    !roster.connected().contains(site) || roster.excluded().containsKey(site))
                 .toList());
   }
 
@@ -171,12 +167,11 @@ final class FrozenSites {
     StringJoiner missing = new StringJoiner("; ").setEmptyValue(attempt.reason());
     attempt
         .tasks()
-        .forEach(
-            (site, task) -> {
-              if (task.receipt().isEmpty()) {
-                missing.add(site + ": " + task.state().reason());
-              }
-            });
+        .forEach((site, task) -> {
+          if (task.receipt().isEmpty()) {
+            missing.add(site + ": " + task.state().reason());
+          }
+        });
     return Optional.of(paused(round, missing.toString()));
   }
 

@@ -112,12 +112,11 @@ public final class JobMasks {
       remember(statement);
       members
           .flatMap(all -> all.row(site))
-          .ifPresent(
-              row ->
-                  LOG.warn(
-                      "job={} member {} has lost its key: it counts as away, and only contributes",
-                      job.name(),
-                      site));
+          .ifPresent(row ->
+              LOG.warn(
+                  "job={} member {} has lost its key: it counts as away, and only contributes",
+                  job.name(),
+                  site));
     }
     lastStated.put(site, key);
     return Optional.empty();
@@ -190,10 +189,9 @@ public final class JobMasks {
 
   RoundPlan.Masks plan() {
     SortedSet<SiteName> withKeys = new TreeSet<>(members().names());
-    withKeys.removeIf(
-        site ->
-            lastStated.containsKey(site)
-                && !lastStated.get(site).equals(members().row(site).orElseThrow().getX25519()));
+    withKeys.removeIf(site ->
+        lastStated.containsKey(site)
+            && !lastStated.get(site).equals(members().row(site).orElseThrow().getX25519()));
     return new RoundPlan.Masks(
         withKeys, members().threshold(), job.spec().round().longestOpeningMillis());
   }
@@ -210,26 +208,25 @@ public final class JobMasks {
    */
   Optional<String> offered(SiteName site, ModelReference base, UploadOffer offer) {
     return (offer.hasSiteKey() ? stated(site, offer.getSiteKey()) : Optional.<String>empty())
-        .or(
-            () -> {
-              MaskedRound round = after(base);
-              List<ByteString> known = keys.getOrDefault(site, List.of());
-              for (ByteString key : known) {
-                if (round.context(key).toProto().equals(offer.getContext())) {
-                  if (known.size() > 1) {
-                    ledger.keepMask(
-                        job.runId(),
-                        new MaskRow(round.round(), MaskRow.Kind.UPLOAD_KEY, site.value(), key));
-                  }
-                  return Optional.empty();
-                }
+        .or(() -> {
+          MaskedRound round = after(base);
+          List<ByteString> known = keys.getOrDefault(site, List.of());
+          for (ByteString key : known) {
+            if (round.context(key).toProto().equals(offer.getContext())) {
+              if (known.size() > 1) {
+                ledger.keepMask(
+                    job.runId(),
+                    new MaskRow(round.round(), MaskRow.Kind.UPLOAD_KEY, site.value(), key));
               }
-              return Optional.of(
-                  "site "
-                      + site
-                      + " has masked for another model, job or committee, or with a key that it has"
-                      + " not stated: its update would spoil the sum");
-            });
+              return Optional.empty();
+            }
+          }
+          return Optional.of(
+              "site "
+                  + site
+                  + " has masked for another model, job or committee, or with a key that it has"
+                  + " not stated: its update would spoil the sum");
+        });
   }
 
   /** The key of each site's upload in a round. */
@@ -247,15 +244,13 @@ public final class JobMasks {
   /** A job's committee; none before round 1, and where a simulation leaves the masks out. */
   public static Optional<Members> members(Ledger ledger, JobRow job) {
     return row(ledger, job, 0, MaskRow.Kind.COMMITTEE)
-        .map(
-            row -> {
-              try {
-                return Members.read(row.value());
-              } catch (StatementException e) {
-                throw new LedgerException(
-                    "the committee of job " + job.name() + " is not readable", e);
-              }
-            });
+        .map(row -> {
+          try {
+            return Members.read(row.value());
+          } catch (StatementException e) {
+            throw new LedgerException("the committee of job " + job.name() + " is not readable", e);
+          }
+        });
   }
 
   static Optional<MaskRow> row(Ledger ledger, JobRow job, int round, MaskRow.Kind kind) {
@@ -277,25 +272,23 @@ public final class JobMasks {
         ? sum
         : sum.with(
             row(ledger, job, round, MaskRow.Kind.OPENED)
-                .orElseThrow(
-                    () ->
-                        new AggregationRefusedException(
-                            "the ledger has no opened key of round " + round))
+                .orElseThrow(() ->
+                    new AggregationRefusedException(
+                        "the ledger has no opened key of round " + round))
                 .value());
   }
 
   /** What the log says of a round's opening. */
   public static Optional<LogEntry.Opened> opened(Ledger ledger, JobRow job, int round) {
     return row(ledger, job, round, MaskRow.Kind.OPENED)
-        .map(
-            row ->
-                new LogEntry.Opened(
-                    members(ledger, job).orElseThrow().digest(),
-                    Digest.sha256(row.value().toByteArray()),
-                    Stream.of(row.name().split(" ", -1))
-                        .map(SiteName::new)
-                        .map(new Pseudonyms(job.pseudonymKey())::of)
-                        .sorted()
-                        .toList()));
+        .map(row ->
+            new LogEntry.Opened(
+                members(ledger, job).orElseThrow().digest(),
+                Digest.sha256(row.value().toByteArray()),
+                Stream.of(row.name().split(" ", -1))
+                    .map(SiteName::new)
+                    .map(new Pseudonyms(job.pseudonymKey())::of)
+                    .sorted()
+                    .toList()));
   }
 }

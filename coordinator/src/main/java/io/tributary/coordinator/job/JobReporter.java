@@ -150,14 +150,13 @@ final class JobReporter {
             .orElse(SiteTasks.EMPTY); // in an earlier attempt
 
     return names.stream()
-        .map(
-            site ->
-                JobStatus.Site.of(
-                    site,
-                    now.connected().contains(site),
-                    Optional.ofNullable(tasks.getOrDefault(site, refused.get(site))),
-                    Optional.ofNullable(now.absent().get(site))
-                        .or(() -> context.progress().reason(site))))
+        .map(site ->
+            JobStatus.Site.of(
+                site,
+                now.connected().contains(site),
+                Optional.ofNullable(tasks.getOrDefault(site, refused.get(site))),
+                Optional.ofNullable(now.absent().get(site))
+                    .or(() -> context.progress().reason(site))))
         .toList();
   }
 

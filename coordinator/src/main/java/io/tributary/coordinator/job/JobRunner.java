@@ -625,14 +625,13 @@ public final class JobRunner {
     }
     model
         .solve()
-        .ifPresent(
-            solve ->
-                Logs.at(
-                    LOG,
-                    solve.isAmiss() ? Level.WARN : Level.INFO,
-                    "job={} {}",
-                    context.runId(),
-                    solve.sentence()));
+        .ifPresent(solve ->
+            Logs.at(
+                LOG,
+                solve.isAmiss() ? Level.WARN : Level.INFO,
+                "job={} {}",
+                context.runId(),
+                solve.sentence()));
     RoundResult result =
         model.solve().isPresent()
             ? RoundResult.of(context, model)

@@ -79,14 +79,12 @@ public final class LedgerAnswers {
     return ledger
         .upload(task.runId(), task.round(), site)
         .filter(upload -> upload.attempt() == task.attempt())
-        .map(
-            upload ->
-                switch (upload.state()) {
-                  case COMMITTED, FOLDED -> accepted(task, AttemptRows.receipt(upload));
-                  case LATE -> ended(task, OutcomeCode.OUTCOME_CODE_LATE, upload.reason());
-                  case DISCARDED ->
-                      ended(task, OutcomeCode.OUTCOME_CODE_WITHDRAWN, upload.reason());
-                });
+        .map(upload ->
+            switch (upload.state()) {
+              case COMMITTED, FOLDED -> accepted(task, AttemptRows.receipt(upload));
+              case LATE -> ended(task, OutcomeCode.OUTCOME_CODE_LATE, upload.reason());
+              case DISCARDED -> ended(task, OutcomeCode.OUTCOME_CODE_WITHDRAWN, upload.reason());
+            });
   }
 
   /** The outcome with the receipt of a site's update, if that round has folded one. */
@@ -94,11 +92,10 @@ public final class LedgerAnswers {
     return ledger
         .upload(runId, round, site)
         .filter(upload -> upload.state() == UploadRow.State.FOLDED)
-        .map(
-            upload ->
-                accepted(
-                    new TaskId(runId, round, upload.attempt(), TaskId.Kind.TRAIN),
-                    AttemptRows.receipt(upload)));
+        .map(upload ->
+            accepted(
+                new TaskId(runId, round, upload.attempt(), TaskId.Kind.TRAIN),
+                AttemptRows.receipt(upload)));
   }
 
   /** The answer to a durable update: the same bytes every time. */
@@ -131,9 +128,8 @@ public final class LedgerAnswers {
             .setReason(OneLine.of(job.reason()));
     best.kept(true)
         .filter(any -> farewell.getCompleted())
-        .ifPresent(
-            kept ->
-                farewell.setModel(JobRounds.finished(ledger, job, kept).setJobJson(job.jobJson())));
+        .ifPresent(kept ->
+            farewell.setModel(JobRounds.finished(ledger, job, kept).setJobJson(job.jobJson())));
     return Envelope.newBuilder().setFarewell(farewell).build();
   }
 }

@@ -43,14 +43,13 @@ public interface ModelStore {
     static Draft of(int round, int attempt, ModelReference base, SiteTasks tasks) {
       SortedMap<SiteName, UpdateReceipt> folded = new TreeMap<>();
       SortedMap<SiteName, Dropped> dropped = new TreeMap<>();
-      tasks.forEach(
-          (site, task) -> {
-            if (task.state() instanceof SiteState.Durable durable) {
-              folded.put(site, durable.receipt());
-            } else {
-              dropped.put(site, new Dropped(task.state().label(), task.state().publicReason()));
-            }
-          });
+      tasks.forEach((site, task) -> {
+        if (task.state() instanceof SiteState.Durable durable) {
+          folded.put(site, durable.receipt());
+        } else {
+          dropped.put(site, new Dropped(task.state().label(), task.state().publicReason()));
+        }
+      });
       return new Draft(round, attempt, base, folded, dropped);
     }
   }

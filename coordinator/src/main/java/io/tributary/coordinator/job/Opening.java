@@ -86,14 +86,12 @@ final class Opening {
     Map<SiteName, ByteString> keys = masks.uploadKeys(task.round());
     List<Contribution> contributions =
         IntStream.range(0, updates.size())
-            .mapToObj(
-                i ->
-                    Contribution.newBuilder()
-                        .setSiteKey(keys.get(updates.get(i).site()))
-                        .setNonce(nonces.get(i))
-                        .setUpdateDigest(
-                            ByteString.fromHex(updates.get(i).receipt().updateDigest()))
-                        .build())
+            .mapToObj(i ->
+                Contribution.newBuilder()
+                    .setSiteKey(keys.get(updates.get(i).site()))
+                    .setNonce(nonces.get(i))
+                    .setUpdateDigest(ByteString.fromHex(updates.get(i).receipt().updateDigest()))
+                    .build())
             .sorted(
                 Comparator.comparing(
                     Contribution::getSiteKey, ByteString.unsignedLexicographicalComparator()))
@@ -139,10 +137,8 @@ final class Opening {
       if (isAgreed()) {
         members
             .names()
-            .forEach(
-                member ->
-                    asked.addAgreed(
-                        agreed.getOrDefault(member, SignedStatement.getDefaultInstance())));
+            .forEach(member ->
+                asked.addAgreed(agreed.getOrDefault(member, SignedStatement.getDefaultInstance())));
       }
       boolean unusedSent =
           context.gateway().send(site, Envelope.newBuilder().setOpenRequest(asked).build());
@@ -240,14 +236,13 @@ final class Opening {
     List<String> by = opened.by().stream().map(x -> members.rows().get(x - 1).getSite()).toList();
     answered.stream()
         .filter(site -> !by.contains(site.value()))
-        .forEach(
-            site ->
-                LOG.warn(
-                    "task={} member {}'s answer, or the correction for {} in one of the updates,"
-                        + " does not fit",
-                    task,
-                    site,
-                    site));
+        .forEach(site ->
+            LOG.warn(
+                "task={} member {}'s answer, or the correction for {} in one of the updates,"
+                    + " does not fit",
+                task,
+                site,
+                site));
     context
         .ledger()
         .keepMask(

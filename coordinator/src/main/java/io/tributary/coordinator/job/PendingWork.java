@@ -27,18 +27,17 @@ final class PendingWork {
   <T> void whenDone(CompletableFuture<T> future, Consumer<T> done, Consumer<Throwable> failed) {
     underWay++;
     var unused =
-        future.whenComplete(
-            (value, failure) ->
-                owner.execute( // not whenCompleteAsync, which would swallow what a handler throws
-                    () -> {
-                      underWay--;
-                      if (failure == null) {
-                        done.accept(value);
-                      } else {
-                        failed.accept(cause(failure));
-                      }
-                      runWaiting();
-                    }));
+        future.whenComplete((value, failure) ->
+            owner.execute( // not whenCompleteAsync, which would swallow what a handler throws
+                () -> {
+                  underWay--;
+                  if (failure == null) {
+                    done.accept(value);
+                  } else {
+                    failed.accept(cause(failure));
+                  }
+                  runWaiting();
+                }));
   }
 
   /** Runs a task once nothing is under way, perhaps at once. */

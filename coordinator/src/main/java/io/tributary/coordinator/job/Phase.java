@@ -165,13 +165,12 @@ abstract class Phase {
   }
 
   private void stalled(Map<SiteName, Long> pausesMillis) {
-    pausesMillis.forEach(
-        (site, millis) ->
-            LOG.warn(
-                "job={} site={} made no progress for {}: its task is given up",
-                context.runId(),
-                site,
-                Durations.ofMillis(millis)));
+    pausesMillis.forEach((site, millis) ->
+        LOG.warn(
+            "job={} site={} made no progress for {}: its task is given up",
+            context.runId(),
+            site,
+            Durations.ofMillis(millis)));
     happened(new RoundEvent.Stalled(context.now(), pausesMillis));
   }
 

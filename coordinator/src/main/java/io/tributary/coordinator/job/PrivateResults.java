@@ -116,12 +116,11 @@ public final class PrivateResults {
     return reports.stream().anyMatch(report -> report.privacy().renyiCosts().size() != orders)
         ? null
         : IntStream.range(0, orders)
-            .mapToDouble(
-                i ->
-                    reports.stream()
-                        .mapToDouble(report -> report.privacy().renyiCosts().get(i))
-                        .max()
-                        .orElseThrow())
+            .mapToDouble(i ->
+                reports.stream()
+                    .mapToDouble(report -> report.privacy().renyiCosts().get(i))
+                    .max()
+                    .orElseThrow())
             .mapToObj(cost -> BigDecimal.valueOf(cost).round(UPWARDS).doubleValue())
             .toList();
   }
@@ -155,16 +154,15 @@ public final class PrivateResults {
 
   private static Optional<String> score(JobSpec job, Optional<RoundRecord> newest) {
     return scoreIn(newest)
-        .map(
-            found ->
-                found.aucInterval() != null
-                    ? ranking(found)
-                    : (saysLittle(job, found)
-                            ? "The noise hides the %s: %s on the validation records says next to nothing. A larger data.held-out-share narrows the interval."
-                            : "On the validation records, the %s is %s. The interval includes the noise.")
-                        .formatted(
-                            PrivateScore.of(job).title(job),
-                            Scores.shown(found.value(), found.interval())));
+        .map(found ->
+            found.aucInterval() != null
+                ? ranking(found)
+                : (saysLittle(job, found)
+                        ? "The noise hides the %s: %s on the validation records says next to nothing. A larger data.held-out-share narrows the interval."
+                        : "On the validation records, the %s is %s. The interval includes the noise.")
+                    .formatted(
+                        PrivateScore.of(job).title(job),
+                        Scores.shown(found.value(), found.interval())));
   }
 
   private static boolean saysLittle(JobSpec job, RoundRecord.Privacy found) {
@@ -208,16 +206,13 @@ public final class PrivateResults {
     return newest
         .map(RoundRecord::heldOut)
         .filter(scored -> scored.privacy() != null)
-        .filter(
-            scored ->
-                scored.privacy().value() == null
-                    || PrivateScore.of(job) != PrivateScore.CAPPED_LOSS)
-        .map(
-            scored ->
-                String.format(
-                    Locale.ROOT,
-                    "Noise gives each loss a 95%% margin of about %.3f. A higher data.held-out-share narrows it.",
-                    marginOfLoss(job, reporting(scored), scored.exampleCount())));
+        .filter(scored ->
+            scored.privacy().value() == null || PrivateScore.of(job) != PrivateScore.CAPPED_LOSS)
+        .map(scored ->
+            String.format(
+                Locale.ROOT,
+                "Noise gives each loss a 95%% margin of about %.3f. A higher data.held-out-share narrows it.",
+                marginOfLoss(job, reporting(scored), scored.exampleCount())));
   }
 
   /** Whether the noise of a round's loss could pass for all that a job learns. */

@@ -206,34 +206,32 @@ final class ProgressWatch {
 
   /** Gives less patience to sites that have stalled, or without which evaluations have closed. */
   void lessen(Map<SiteName, Patience> patience, Patience others) {
-    sites.forEach(
-        (site, conduct) -> {
-          if (isOwing(conduct)) {
-            patience.put(site, Patience.NONE);
-          } else if (conduct.misses > 0) {
-            patience.put(site, patience.getOrDefault(site, others).less(conduct.misses));
-          }
-        });
+    sites.forEach((site, conduct) -> {
+      if (isOwing(conduct)) {
+        patience.put(site, Patience.NONE);
+      } else if (conduct.misses > 0) {
+        patience.put(site, patience.getOrDefault(site, others).less(conduct.misses));
+      }
+    });
   }
 
   /** What a restarted coordinator, and its operator, should know of the sites; null if nothing. */
   List<RoundRecord.SitePace> pace() {
     List<RoundRecord.SitePace> pace = new ArrayList<>();
     new TreeMap<>(sites)
-        .forEach(
-            (site, conduct) -> {
-              boolean slow = conduct.longestPauseMillis * PAUSES_IN_LIMIT > LEAST_LIMIT_MILLIS;
-              if (slow || conduct.stalls + conduct.owedEvaluations + conduct.misses > 0) {
-                pace.add(
-                    new RoundRecord.SitePace(
-                        site.value(),
-                        conduct.longestPauseMillis,
-                        conduct.stalls,
-                        conduct.owedEvaluations,
-                        conduct.misses,
-                        reason(site).orElse(null)));
-              }
-            });
+        .forEach((site, conduct) -> {
+          boolean slow = conduct.longestPauseMillis * PAUSES_IN_LIMIT > LEAST_LIMIT_MILLIS;
+          if (slow || conduct.stalls + conduct.owedEvaluations + conduct.misses > 0) {
+            pace.add(
+                new RoundRecord.SitePace(
+                    site.value(),
+                    conduct.longestPauseMillis,
+                    conduct.stalls,
+                    conduct.owedEvaluations,
+                    conduct.misses,
+                    reason(site).orElse(null)));
+          }
+        });
     return pace.isEmpty() ? null : pace;
   }
 
@@ -255,11 +253,10 @@ final class ProgressWatch {
   Optional<String> reason(SiteName site) {
     return Optional.ofNullable(sites.get(site))
         .filter(ProgressWatch::isOwing)
-        .map(
-            conduct ->
-                ("selected last, because tasks of it stalled or were overdue (%d): until an update"
-                        + " of it counts or it has answered %d more evaluations")
-                    .formatted(conduct.stalls, conduct.owedEvaluations));
+        .map(conduct ->
+            ("selected last, because tasks of it stalled or were overdue (%d): until an update"
+                    + " of it counts or it has answered %d more evaluations")
+                .formatted(conduct.stalls, conduct.owedEvaluations));
   }
 
   private static boolean isOwing(Conduct conduct) {
@@ -290,19 +287,18 @@ final class ProgressWatch {
     long stoppedMillis = Math.max(0, now - lookedMillis - 2 * lookMillis);
     lookedMillis = now;
     SortedMap<SiteName, Long> pauses = new TreeMap<>();
-    tasks.forEach(
-        (site, task) -> {
-          task.sinceMillis += stoppedMillis;
-          long pauseMillis = now - task.sinceMillis;
-          long moved = movedBytes.applyAsLong(site) - task.movedBytes;
-          long idleMillis = pauseMillis + idleBeforeMillis.getOrDefault(site, 0L);
-          if (task.held || moved * MILLIS >= LEAST_BYTES_A_SECOND * Math.max(1, pauseMillis)) {
-            progressed(site, task);
-          } else if (idleMillis >= limitMillis(site)
-              && (idleMillis >= neededLimitMillis(site) || !needed.test(site))) {
-            pauses.put(site, idleMillis);
-          }
-        });
+    tasks.forEach((site, task) -> {
+      task.sinceMillis += stoppedMillis;
+      long pauseMillis = now - task.sinceMillis;
+      long moved = movedBytes.applyAsLong(site) - task.movedBytes;
+      long idleMillis = pauseMillis + idleBeforeMillis.getOrDefault(site, 0L);
+      if (task.held || moved * MILLIS >= LEAST_BYTES_A_SECOND * Math.max(1, pauseMillis)) {
+        progressed(site, task);
+      } else if (idleMillis >= limitMillis(site)
+          && (idleMillis >= neededLimitMillis(site) || !needed.test(site))) {
+        pauses.put(site, idleMillis);
+      }
+    });
     pauses.keySet().forEach(this::stalled);
     if (!pauses.isEmpty()) {
       stalled.accept(pauses);

@@ -162,13 +162,12 @@ final class RoundDriver extends Phase {
     suspend();
     state
         .tasks()
-        .forEach(
-            (site, open) -> {
-              // A commit that is under way still counts: its site is told when it has ended.
-              if (!committing.contains(site)) {
-                messages.withdraw(site, open, task(open.attempt()), reason);
-              }
-            });
+        .forEach((site, open) -> {
+          // A commit that is under way still counts: its site is told when it has ended.
+          if (!committing.contains(site)) {
+            messages.withdraw(site, open, task(open.attempt()), reason);
+          }
+        });
     return true;
   }
 
@@ -215,13 +214,12 @@ final class RoundDriver extends Phase {
       state
           .roster()
           .excluded()
-          .forEach(
-              (site, task) ->
-                  settled.put(
-                      site,
-                      new Attendance.Standing(
-                          task.isDeclined() ? Attendance.Kind.FAILING : Attendance.Kind.DECLINED,
-                          task.state().reason())));
+          .forEach((site, task) ->
+              settled.put(
+                  site,
+                  new Attendance.Standing(
+                      task.isDeclined() ? Attendance.Kind.FAILING : Attendance.Kind.DECLINED,
+                      task.state().reason())));
     }
     Optional<RoundPlan.Masks> masks = plan.masks();
     return new SiteNeed(
@@ -493,12 +491,11 @@ final class RoundDriver extends Phase {
 
   private List<FoldInput> inputs(List<RoundEffect.Contribution> updates) {
     return updates.stream()
-        .map(
-            part ->
-                new FoldInput(
-                    context.uploads().source(part.site(), task(part.attempt())),
-                    part.receipt().weight(),
-                    Digest.fromHex(part.receipt().updateDigest())))
+        .map(part ->
+            new FoldInput(
+                context.uploads().source(part.site(), task(part.attempt())),
+                part.receipt().weight(),
+                Digest.fromHex(part.receipt().updateDigest())))
         .toList();
   }
 
@@ -714,12 +711,11 @@ final class RoundDriver extends Phase {
         facts
             .violation(
                 context.spec(), context.uploadBytes(model.next()), context.content(model.next()))
-            .or(
-                () ->
-                    context
-                        .masks()
-                        .filter(any -> !committing.contains(site))
-                        .flatMap(masks -> masks.offered(site, model, offer)));
+            .or(() ->
+                context
+                    .masks()
+                    .filter(any -> !committing.contains(site))
+                    .flatMap(masks -> masks.offered(site, model, offer)));
     if (violation.isPresent()) {
       refuse(site, task, violation.get());
       return;

@@ -137,9 +137,8 @@ final class RoundHistory {
   /** Returns how many sites have answered the last evaluation. */
   int sitesLately() {
     return best.kept(false)
-        .map(
-            last ->
-                (int) last.heldOut().sites().stream().filter(site -> site.loss() != null).count())
+        .map(last ->
+            (int) last.heldOut().sites().stream().filter(site -> site.loss() != null).count())
         .orElse(0);
   }
 
@@ -242,26 +241,24 @@ final class RoundHistory {
         context.ledger().uploads(context.runId(), round).stream()
             .collect(Collectors.groupingBy(UploadRow::site));
     List<RoundRecord.Site> sites = new ArrayList<>();
-    tasks.forEach(
-        (name, task) -> {
-          Optional<UpdateReceipt> receipt = task.receipt();
-          sites.add(
-              new RoundRecord.Site(
-                  name.value(),
-                  task.state().label(),
-                  reason(task.state()),
-                  task.attempt(),
-                  task.rejoins(),
-                  receipt.map(UpdateReceipt::weight).orElse(null),
-                  receipt.map(UpdateReceipt::updateDigest).orElse(null),
-                  receipt
-                      .flatMap(
-                          known ->
-                              AttemptRows.upload(
-                                  name, task.attempt(), uploads.getOrDefault(name, List.of())))
-                      .map(upload -> new TreeMap<>(upload.metrics()))
-                      .orElse(null)));
-        });
+    tasks.forEach((name, task) -> {
+      Optional<UpdateReceipt> receipt = task.receipt();
+      sites.add(
+          new RoundRecord.Site(
+              name.value(),
+              task.state().label(),
+              reason(task.state()),
+              task.attempt(),
+              task.rejoins(),
+              receipt.map(UpdateReceipt::weight).orElse(null),
+              receipt.map(UpdateReceipt::updateDigest).orElse(null),
+              receipt
+                  .flatMap(known ->
+                      AttemptRows.upload(
+                          name, task.attempt(), uploads.getOrDefault(name, List.of())))
+                  .map(upload -> new TreeMap<>(upload.metrics()))
+                  .orElse(null)));
+    });
     return sites;
   }
 
@@ -282,18 +279,17 @@ final class RoundHistory {
     List<RoundRecord.SiteLoss> sites =
         RoundPlans.sitesOf(context.ledger(), context.job(), sequence).stream()
             .sorted()
-            .map(
-                site ->
-                    told.getOrDefault(
+            .map(site ->
+                told.getOrDefault(
+                    site.value(),
+                    new RoundRecord.SiteLoss(
                         site.value(),
-                        new RoundRecord.SiteLoss(
-                            site.value(),
-                            SummedScores.STATE,
-                            "its scores are only in the total",
-                            null,
-                            null,
-                            null,
-                            null)))
+                        SummedScores.STATE,
+                        "its scores are only in the total",
+                        null,
+                        null,
+                        null,
+                        null)))
             .toList();
     try {
       total.answers().requirePossible(context.spec(), total.scored());

@@ -51,9 +51,8 @@ public final class RoundPlans {
   /** Returns the sites whose uploads count in a step. */
   public static Set<SiteName> sitesOf(Ledger ledger, JobRow job, int sequence) {
     return ledger.uploads(job.runId(), sequence).stream()
-        .filter(
-            row ->
-                row.state() == UploadRow.State.COMMITTED || row.state() == UploadRow.State.FOLDED)
+        .filter(row ->
+            row.state() == UploadRow.State.COMMITTED || row.state() == UploadRow.State.FOLDED)
         .map(UploadRow::site)
         .collect(Collectors.toSet());
   }
@@ -180,11 +179,8 @@ public final class RoundPlans {
         .filter(site -> site.weight() != null)
         .forEach(site -> weights.put(site.site(), site.weight()));
     return weights.entrySet().stream()
-            .mapToLong(
-                site ->
-                    present.contains(new SiteName(site.getKey()))
-                        ? site.getValue()
-                        : -site.getValue())
+            .mapToLong(site ->
+                present.contains(new SiteName(site.getKey())) ? site.getValue() : -site.getValue())
             .sum()
         < 0;
   }
@@ -240,12 +236,11 @@ public final class RoundPlans {
     committed
         .map(RoundEffect.RecordAttempt::tasks)
         .orElse(SiteTasks.EMPTY)
-        .forEach(
-            (site, task) -> {
-              if (task.state() instanceof SiteState.Folded) {
-                patience.put(site, Patience.FULL);
-              }
-            });
+        .forEach((site, task) -> {
+          if (task.state() instanceof SiteState.Folded) {
+            patience.put(site, Patience.FULL);
+          }
+        });
     Map<SiteName, Patience> trained = Map.copyOf(patience);
     context.progress().lessen(patience, others);
     RoundRules rules = context.spec().round();

@@ -169,12 +169,11 @@ public record RoundRecord(
     /** Who has answered for statistics, who has not, and what they have together. */
     public String statisticsText() {
       return sites.stream()
-              .map(
-                  site ->
-                      site.site()
-                          + ": "
-                          + (site.loss() != null ? "answered" : "NOT COUNTED, " + site.reason())
-                          + "\n")
+              .map(site ->
+                  site.site()
+                      + ": "
+                      + (site.loss() != null ? "answered" : "NOT COUNTED, " + site.reason())
+                      + "\n")
               .collect(Collectors.joining())
           + "\n"
           + statistics.text();

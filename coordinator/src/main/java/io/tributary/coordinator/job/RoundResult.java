@@ -40,11 +40,10 @@ record RoundResult(
             trained ? row.attempt() : round == 0 ? RoundHistory.INITIAL_ATTEMPT + 1 : 1,
             Optional.of(model.digest()),
             solve
-                .map(
-                    ended ->
-                        (trained ? row.reason() + "; " : "")
-                            + ended.sentence()
-                            + shortOfSites(context, model))
+                .map(ended ->
+                    (trained ? row.reason() + "; " : "")
+                        + ended.sentence()
+                        + shortOfSites(context, model))
                 .orElse(row.reason()),
             AttemptRows.ended(row, ledger.uploads(context.runId(), sequence))),
         solve);

@@ -181,13 +181,9 @@ final class RoundZero {
         context.spec().rounds() == 0 && history.heldOut(evaluation).loss() == null;
     return evaluation.tasks().entrySet().stream()
         .filter(task -> task.getValue().state() instanceof SiteState.Late)
-        .anyMatch(
-            task ->
-                lacksResult
-                    || context
-                        .masks()
-                        .filter(masks -> masks.needsKeyOf(task.getKey()))
-                        .isPresent());
+        .anyMatch(task ->
+            lacksResult
+                || context.masks().filter(masks -> masks.needsKeyOf(task.getKey())).isPresent());
   }
 
   /** The result of a job that only evaluates says which sites it does not count. */
@@ -196,17 +192,16 @@ final class RoundZero {
       return evaluation;
     }
     Map<SiteName, SiteTask> tasks = new HashMap<>(evaluation.tasks());
-    declines.forEach(
-        (site, why) ->
-            tasks.putIfAbsent(
-                site,
-                new SiteTask(
-                    EvaluationMachine.ATTEMPT,
-                    SiteState.Refused.declined(why),
-                    OptionalLong.empty(),
-                    0,
-                    Patience.FULL,
-                    false)));
+    declines.forEach((site, why) ->
+        tasks.putIfAbsent(
+            site,
+            new SiteTask(
+                EvaluationMachine.ATTEMPT,
+                SiteState.Refused.declined(why),
+                OptionalLong.empty(),
+                0,
+                Patience.FULL,
+                false)));
     return new EvaluationState.Finished(evaluation.reason(), SiteTasks.of(tasks));
   }
 

@@ -51,9 +51,8 @@ final class SiteBySite {
   boolean favoursLater() {
     List<Pair> counted =
         sites.stream()
-            .filter(
-                site ->
-                    site.earlier().rightAnswers() != null && site.later().rightAnswers() != null)
+            .filter(site ->
+                site.earlier().rightAnswers() != null && site.later().rightAnswers() != null)
             .toList();
     return sites.stream().mapToDouble(site -> site.later().loss() - site.earlier().loss()).sum() < 0
         || (haveExactAnswers(counted)

@@ -24,19 +24,18 @@ final class SlowSites {
     long baseBytes = job.model().base() == null ? 0 : job.model().base().bytes();
     long modelBytes = model.manifest().totalBytes();
     Map<String, String> sites = new TreeMap<>();
-    tasks.forEach(
-        (site, task) -> {
-          SiteState state = task.state();
-          if (state.isWorking()) {
-            // A site accepts its task once it has the base model.
-            long bytes = modelBytes + (state instanceof SiteState.Offered ? baseBytes : 0);
-            sites.put(
-                site.value(),
-                task.lostAtMillis().isPresent()
-                    ? "not connected"
-                    : outlook(context.progress(), site, state, bytes));
-          }
-        });
+    tasks.forEach((site, task) -> {
+      SiteState state = task.state();
+      if (state.isWorking()) {
+        // A site accepts its task once it has the base model.
+        long bytes = modelBytes + (state instanceof SiteState.Offered ? baseBytes : 0);
+        sites.put(
+            site.value(),
+            task.lostAtMillis().isPresent()
+                ? "not connected"
+                : outlook(context.progress(), site, state, bytes));
+      }
+    });
     return "waits for %s. The default deadline has passed, but a site is awaited while it makes progress. To go on without it, eject it"
         .formatted(Attendance.listed(sites));
   }
@@ -73,12 +72,11 @@ final class SlowSites {
    */
   static String outOfTime(JobContext context, String phase, Timeout deadline, SiteTasks tasks) {
     Map<String, String> late = new TreeMap<>();
-    tasks.forEach(
-        (site, task) -> {
-          if (!task.state().reason().isEmpty()) {
-            late.put(site.value(), task.state().reason());
-          }
-        });
+    tasks.forEach((site, task) -> {
+      if (!task.state().reason().isEmpty()) {
+        late.put(site.value(), task.state().reason());
+      }
+    });
     return ("%1$s finished %2$s in time (%3$s). The work so far is kept, and `tributary job resume %4$s` tries again."
             + " To give the sites longer, raise round.%5$s or round.stall-millis by `tributary job clone %4$s%6$s --set`")
         .formatted(

@@ -126,12 +126,11 @@ final class TaskMessages {
     TaskOutcome answer =
         ofUpload
             .or(() -> Optional.ofNullable(answers.get(new Key(site, task))))
-            .orElseGet(
-                () ->
-                    LedgerAnswers.ended(
-                        task,
-                        OutcomeCode.OUTCOME_CODE_LATE,
-                        "this task is not open: wait for the next offer"));
+            .orElseGet(() ->
+                LedgerAnswers.ended(
+                    task,
+                    OutcomeCode.OUTCOME_CODE_LATE,
+                    "this task is not open: wait for the next offer"));
     boolean unusedSent = send(site, task, answer);
   }
 

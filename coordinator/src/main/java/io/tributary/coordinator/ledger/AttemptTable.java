@@ -72,17 +72,16 @@ final class AttemptTable {
 
   Optional<AttemptRow> newest(long job, int round) {
     return newestWithoutTasks(job, round)
-        .map(
-            row ->
-                row.ended(
-                    row.phase(),
-                    row.reason(),
-                    statements.all(
-                        TASKS + " ORDER BY site",
-                        task -> task(job, row, task),
-                        job,
-                        round,
-                        row.attempt())));
+        .map(row ->
+            row.ended(
+                row.phase(),
+                row.reason(),
+                statements.all(
+                    TASKS + " ORDER BY site",
+                    task -> task(job, row, task),
+                    job,
+                    round,
+                    row.attempt())));
   }
 
   Optional<TaskRow> task(long job, AttemptRow row, SiteName site) {

@@ -122,11 +122,10 @@ public final class SqliteLedger implements Ledger {
     LedgerFile file = new LedgerFile(path, schema);
     SqliteLedger ledger = new SqliteLedger(path, file, file.openForExamination());
     try {
-      ledger.closeUnless(
-          () -> {
-            ledger.requirePromised(file.promised());
-            ledger.readThrough(file.isReadThrough());
-          });
+      ledger.closeUnless(() -> {
+        ledger.requirePromised(file.promised());
+        ledger.readThrough(file.isReadThrough());
+      });
       return ledger;
     } catch (LedgerException e) {
       throw new UserErrorException(UserErrorException.Kind.REFUSED, e.getMessage(), e);
@@ -139,11 +138,10 @@ public final class SqliteLedger implements Ledger {
   }
 
   private void beginWriting(int maxPages) {
-    closeUnless(
-        () -> {
-          connectForWriting(maxPages);
-          promises = Optional.of(file.promising(read(this::holding)));
-        });
+    closeUnless(() -> {
+      connectForWriting(maxPages);
+      promises = Optional.of(file.promising(read(this::holding)));
+    });
   }
 
   /** Closes the connection that could only read, and goes on with one that may write. */
@@ -176,15 +174,14 @@ public final class SqliteLedger implements Ledger {
   }
 
   private void requirePromised(Optional<Promise> promised) {
-    promised.ifPresent(
-        told -> {
-          Promise there = read(this::holding);
-          if (there.updates() < told.updates()
-              || there.entries() < told.entries()
-              || !read(() -> log.holds(told))) {
-            throw file.promiseBroken(told, there);
-          }
-        });
+    promised.ifPresent(told -> {
+      Promise there = read(this::holding);
+      if (there.updates() < told.updates()
+          || there.entries() < told.entries()
+          || !read(() -> log.holds(told))) {
+        throw file.promiseBroken(told, there);
+      }
+    });
   }
 
   /** What can be promised now; in a transaction. */
@@ -234,15 +231,14 @@ public final class SqliteLedger implements Ledger {
   @Override
   public boolean addJob(JobRow job) {
     OrderRules.requireQueued(job);
-    return write(
-        () -> {
-          if (jobs.named(job.name()).isPresent()) {
-            return false;
-          }
-          OrderRules.requireNewRunId(found(job.runId()), job);
-          jobs.insert(job);
-          return true;
-        });
+    return write(() -> {
+      if (jobs.named(job.name()).isPresent()) {
+        return false;
+      }
+      OrderRules.requireNewRunId(found(job.runId()), job);
+      jobs.insert(job);
+      return true;
+    });
   }
 
   @Override
@@ -441,28 +437,27 @@ public final class SqliteLedger implements Ledger {
   public CommitResult commitUpload(UploadRow upload) {
     OrderRules.requireNewUpload(upload);
     CommitResult result =
-        write(
-            () -> {
-              Optional<JobTable.Stored> found = jobs.find(upload.runId());
-              JobRow row = OrderRules.known(found.map(JobTable.Stored::row), upload.runId());
-              long job = found.orElseThrow().number();
-              int round = upload.round();
-              SiteName site = upload.site();
-              Optional<AttemptRow> newest = attempts.newestWithoutTasks(job, round);
-              Optional<CommitResult> answer =
-                  OrderRules.answerTo(
-                      upload,
-                      row,
-                      UploadTable.standing(uploads.ofSite(upload.runId(), job, round, site)),
-                      newest,
-                      newest.flatMap(attempt -> attempts.task(job, attempt, site)));
-              if (answer.isEmpty()) {
-                Promise before = holding();
-                uploads.insert(job, upload);
-                promise = before.withUpdate();
-              }
-              return answer.orElseGet(() -> new CommitResult.Committed(upload));
-            });
+        write(() -> {
+          Optional<JobTable.Stored> found = jobs.find(upload.runId());
+          JobRow row = OrderRules.known(found.map(JobTable.Stored::row), upload.runId());
+          long job = found.orElseThrow().number();
+          int round = upload.round();
+          SiteName site = upload.site();
+          Optional<AttemptRow> newest = attempts.newestWithoutTasks(job, round);
+          Optional<CommitResult> answer =
+              OrderRules.answerTo(
+                  upload,
+                  row,
+                  UploadTable.standing(uploads.ofSite(upload.runId(), job, round, site)),
+                  newest,
+                  newest.flatMap(attempt -> attempts.task(job, attempt, site)));
+          if (answer.isEmpty()) {
+            Promise before = holding();
+            uploads.insert(job, upload);
+            promise = before.withUpdate();
+          }
+          return answer.orElseGet(() -> new CommitResult.Committed(upload));
+        });
     keepPromises();
     return result;
   }
@@ -531,13 +526,12 @@ public final class SqliteLedger implements Ledger {
 
   @Override
   public void addRecord(String runId, int round, int attempt, String json) {
-    write(
-        () -> {
-          Optional<JobTable.Stored> found = jobs.find(runId);
-          OrderRules.known(found.map(JobTable.Stored::row), runId);
-          log.addRecord(found.orElseThrow().number(), round, attempt, json);
-          return null;
-        });
+    write(() -> {
+      Optional<JobTable.Stored> found = jobs.find(runId);
+      OrderRules.known(found.map(JobTable.Stored::row), runId);
+      log.addRecord(found.orElseThrow().number(), round, attempt, json);
+      return null;
+    });
   }
 
   @Override
@@ -633,13 +627,12 @@ public final class SqliteLedger implements Ledger {
   }
 
   private void writeTo(String runId, JobWork work) {
-    write(
-        () -> {
-          Optional<JobTable.Stored> found = jobs.find(runId);
-          OrderRules.live(found.map(JobTable.Stored::row), runId);
-          work.on(found.orElseThrow().number());
-          return null;
-        });
+    write(() -> {
+      Optional<JobTable.Stored> found = jobs.find(runId);
+      OrderRules.live(found.map(JobTable.Stored::row), runId);
+      work.on(found.orElseThrow().number());
+      return null;
+    });
   }
 
   private <T> Optional<T> readFrom(String runId, Function<Long, T> work) {

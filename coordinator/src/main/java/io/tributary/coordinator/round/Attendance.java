@@ -107,12 +107,11 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
 
   private String reasons(Predicate<Standing> wanted) {
     SortedMap<String, String> reasons = new TreeMap<>();
-    sites.forEach(
-        (site, standing) -> {
-          if (wanted.test(standing)) {
-            reasons.put(site.value(), standing.reason());
-          }
-        });
+    sites.forEach((site, standing) -> {
+      if (wanted.test(standing)) {
+        reasons.put(site.value(), standing.reason());
+      }
+    });
     return listed(reasons);
   }
 

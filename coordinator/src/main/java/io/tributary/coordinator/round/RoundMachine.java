@@ -155,13 +155,12 @@ public final class RoundMachine {
     SiteTasks tasks =
         known
             .counting(plan.cohort())
-            .mapped(
-                (site, task) -> {
-                  SiteTask mine = task.waitedFor(roster.patience(site));
-                  return task.state() instanceof SiteState.Offered && !connected.contains(site)
-                      ? mine.lostAt(now)
-                      : mine;
-                });
+            .mapped((site, task) -> {
+              SiteTask mine = task.waitedFor(roster.patience(site));
+              return task.state() instanceof SiteState.Offered && !connected.contains(site)
+                  ? mine.lostAt(now)
+                  : mine;
+            });
     boolean inOvertime = known.elapsedMillis() >= plan.deadlineMillis();
     RoundState next =
         settle(
@@ -384,9 +383,8 @@ public final class RoundMachine {
       List<RoundEffect> offers = new ArrayList<>();
       tasks = askOthers(roster, before.with(givenUp), givenUp.size(), offers);
       effects.add(new RoundEffect.ReplaceTasks(roster.attempt(), roster.known(tasks)));
-      givenUp.forEach(
-          (site, task) ->
-              release(site, before.get(site), Outcome.LATE, task.state().reason(), effects));
+      givenUp.forEach((site, task) ->
+          release(site, before.get(site), Outcome.LATE, task.state().reason(), effects));
       effects.addAll(offers);
     }
     return settle(
@@ -611,12 +609,11 @@ public final class RoundMachine {
 
   private static List<Contribution> contributions(SiteTasks tasks) {
     List<Contribution> contributions = new ArrayList<>();
-    tasks.forEach(
-        (site, task) -> {
-          if (task.state() instanceof SiteState.Durable durable) {
-            contributions.add(new Contribution(site, task.attempt(), durable.receipt()));
-          }
-        });
+    tasks.forEach((site, task) -> {
+      if (task.state() instanceof SiteState.Durable durable) {
+        contributions.add(new Contribution(site, task.attempt(), durable.receipt()));
+      }
+    });
     return List.copyOf(contributions);
   }
 
@@ -625,11 +622,10 @@ public final class RoundMachine {
     SiteTasks tasks =
         state
             .tasks()
-            .mapped(
-                (site, task) ->
-                    task.state() instanceof SiteState.Durable durable
-                        ? task.with(new SiteState.Folded(durable.receipt()))
-                        : task);
+            .mapped((site, task) ->
+                task.state() instanceof SiteState.Durable durable
+                    ? task.with(new SiteState.Folded(durable.receipt()))
+                    : task);
     effects.add(
         new RoundEffect.RecordAttempt(
             state.attempt(), Optional.of(published.modelDigest()), state.closing(), tasks));

@@ -58,12 +58,11 @@ public record RoundPlan(
   /** How many more members must connect before the round may start. */
   public int lackingMembers(Set<SiteName> connected) {
     return masks
-        .map(
-            rule ->
-                Math.max(
-                    0,
-                    rule.threshold()
-                        - (int) rule.members().stream().filter(connected::contains).count()))
+        .map(rule ->
+            Math.max(
+                0,
+                rule.threshold()
+                    - (int) rule.members().stream().filter(connected::contains).count()))
         .orElse(0);
   }
 

@@ -118,13 +118,12 @@ public final class SiteTasks extends AbstractMap<SiteName, SiteTask> {
   /** Those of them that are given up because they have stood still for so long, as they end. */
   SiteTasks stalled(Map<SiteName, Long> pausesMillis) {
     Map<SiteName, SiteTask> found = new TreeMap<>();
-    pausesMillis.forEach(
-        (site, pauseMillis) -> {
-          SiteTask task = get(site);
-          if (task != null && task.isAtWork()) {
-            found.put(site, task.stalled(pauseMillis));
-          }
-        });
+    pausesMillis.forEach((site, pauseMillis) -> {
+      SiteTask task = get(site);
+      if (task != null && task.isAtWork()) {
+        found.put(site, task.stalled(pauseMillis));
+      }
+    });
     return of(found);
   }
 

@@ -71,13 +71,12 @@ public final class CoordinatorHome implements AutoCloseable {
       CoordinatorHome home = new CoordinatorHome(lock);
       home.prepare();
       NetworkFileSystem.under(lock.home())
-          .ifPresent(
-              type ->
-                  LoggerFactory.getLogger(CoordinatorHome.class)
-                      .warn(
-                          "home {} is on a network file system ({}), where SQLite's write-ahead log is not safe and the ledger can be damaged: move it to a local disk or a block volume",
-                          directory,
-                          type));
+          .ifPresent(type ->
+              LoggerFactory.getLogger(CoordinatorHome.class)
+                  .warn(
+                      "home {} is on a network file system ({}), where SQLite's write-ahead log is not safe and the ledger can be damaged: move it to a local disk or a block volume",
+                      directory,
+                      type));
       opened = true;
       return home;
     } catch (IOException e) {
@@ -239,13 +238,12 @@ public final class CoordinatorHome implements AutoCloseable {
       long pid = Json.MAPPER.readTree(Files.readAllBytes(file)).path("pid").asLong();
       // After a restart of the machine another program may have the number.
       return ProcessHandle.of(pid)
-          .filter(
-              process ->
-                  process
-                      .info()
-                      .startInstant()
-                      .map(start -> !start.isAfter(published.plus(START_TOLERANCE)))
-                      .orElse(true))
+          .filter(process ->
+              process
+                  .info()
+                  .startInstant()
+                  .map(start -> !start.isAfter(published.plus(START_TOLERANCE)))
+                  .orElse(true))
           .isPresent();
     } catch (IOException e) {
       return false; // ended in order, or never published

@@ -143,31 +143,29 @@ public final class FileModelStore implements ModelStore {
 
   @Override
   public CompletableFuture<ModelReference> initialise() {
-    return lane.submit(
-        () -> {
-          ImportedModels.besideJob(models).writeFirst(spec, models.unsealedFile(NEXT));
-          ImportedModels.besideJob(models).equip(spec, models);
-          String digest = models.seal(models.unsealedFile(NEXT), layout.parameterCount());
-          crash.reached(CrashMoment.INITIAL_MODEL_SEALED);
-          ModelReference initial = reference(0, digest, Optional.empty());
-          ledger.publishInitial(
-              job.runId(),
-              new ModelRow(0, digest, Optional.empty()),
-              firstEntry(Digest.fromHex(digest)));
-          crash.reached(CrashMoment.INITIAL_MODEL_PUBLISHED);
-          describeHead(initial);
-          return initial;
-        });
+    return lane.submit(() -> {
+      ImportedModels.besideJob(models).writeFirst(spec, models.unsealedFile(NEXT));
+      ImportedModels.besideJob(models).equip(spec, models);
+      String digest = models.seal(models.unsealedFile(NEXT), layout.parameterCount());
+      crash.reached(CrashMoment.INITIAL_MODEL_SEALED);
+      ModelReference initial = reference(0, digest, Optional.empty());
+      ledger.publishInitial(
+          job.runId(),
+          new ModelRow(0, digest, Optional.empty()),
+          firstEntry(Digest.fromHex(digest)));
+      crash.reached(CrashMoment.INITIAL_MODEL_PUBLISHED);
+      describeHead(initial);
+      return initial;
+    });
   }
 
   /**
    * Fails as {@link #reopen} would, and changes nothing; the files are not read a second time then.
    */
   public CompletableFuture<Void> examine() {
-    return lane.perform(
-        () -> {
-          ledger.head(job.runId()).ifPresent(this::requireSound);
-        });
+    return lane.perform(() -> {
+      ledger.head(job.runId()).ifPresent(this::requireSound);
+    });
   }
 
   private void requireSound(ModelRow head) {
@@ -192,18 +190,15 @@ public final class FileModelStore implements ModelStore {
 
   @Override
   public CompletableFuture<ModelReference> reopen(ModelRow head) {
-    return lane.submit(
-        () -> {
-          requireSound(head);
-          ModelReference model = reference(head.round(), head.digest(), head.optimizerState());
-          if (!models.describes(head.digest())
-              || !models
-                  .description()
-                  .equals(description(model.next().roundsDone(), head.digest()))) {
-            describeHead(model);
-          }
-          return model;
-        });
+    return lane.submit(() -> {
+      requireSound(head);
+      ModelReference model = reference(head.round(), head.digest(), head.optimizerState());
+      if (!models.describes(head.digest())
+          || !models.description().equals(description(model.next().roundsDone(), head.digest()))) {
+        describeHead(model);
+      }
+      return model;
+    });
   }
 
   /** Uploads are tickets of updates that are added elsewhere. */
@@ -230,15 +225,14 @@ public final class FileModelStore implements ModelStore {
 
   @Override
   public CompletableFuture<ModelReference> finish(int round, String digest) {
-    return lane.submit(
-        () -> {
-          requireSound(new ModelRow(round, digest, Optional.empty()));
-          models.describe(description(round, digest));
-          return Kinds.with(
-              reference(round, digest, Optional.empty()),
-              "next",
-              program.step(round + 1, Stage.training(round + 1)));
-        });
+    return lane.submit(() -> {
+      requireSound(new ModelRow(round, digest, Optional.empty()));
+      models.describe(description(round, digest));
+      return Kinds.with(
+          reference(round, digest, Optional.empty()),
+          "next",
+          program.step(round + 1, Stage.training(round + 1)));
+    });
   }
 
   private ModelDescription description(int round, String digest) {
@@ -266,25 +260,24 @@ public final class FileModelStore implements ModelStore {
 
   @Override
   public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
-    return lane.perform(
-        () -> {
-          try {
-            StepUploads uploads = new LiveUploads(base, updates);
-            checksums =
-                program.advance(
-                    base.next(),
-                    new RoundProgram.Checkpoint(base.weights(), stateOf(base)),
-                    uploads,
-                    models.unsealedFile(NEXT),
-                    models.unsealedStateFile(NEXT));
-            counts = uploads.counts;
-            crash.reached(CrashMoment.UPDATES_FOLDED);
-          } finally {
-            // After the head was read, so that no damage is too late to be seen.
-            examined = Optional.empty();
-            ledger.head(job.runId()).ifPresent(this::requireSound);
-          }
-        });
+    return lane.perform(() -> {
+      try {
+        StepUploads uploads = new LiveUploads(base, updates);
+        checksums =
+            program.advance(
+                base.next(),
+                new RoundProgram.Checkpoint(base.weights(), stateOf(base)),
+                uploads,
+                models.unsealedFile(NEXT),
+                models.unsealedStateFile(NEXT));
+        counts = uploads.counts;
+        crash.reached(CrashMoment.UPDATES_FOLDED);
+      } finally {
+        // After the head was read, so that no damage is too late to be seen.
+        examined = Optional.empty();
+        ledger.head(job.runId()).ifPresent(this::requireSound);
+      }
+    });
   }
 
   /** In a simulation, a user's function or a cluster may aggregate the updates. */
@@ -335,33 +328,32 @@ public final class FileModelStore implements ModelStore {
 
   @Override
   public CompletableFuture<ModelReference> publish(Draft draft) {
-    return lane.submit(
-        () -> {
-          Optional<String> state =
-              stateValues == 0
-                  ? Optional.empty()
-                  : Optional.of(
-                      models.seal(
-                          models.unsealedStateFile(NEXT),
-                          stateValues,
-                          OptionalLong.of(checksums.state())));
-          String digest =
-              models.seal(
-                  models.unsealedFile(NEXT),
-                  layout.parameterCount(),
-                  OptionalLong.of(checksums.model()));
-          crash.reached(CrashMoment.MODEL_SEALED);
-          ModelReference next = reference(draft.round(), digest, state);
-          ledger.publish(
-              job.runId(),
-              draft.attempt(),
-              new ModelRow(draft.round(), digest, state),
-              nextEntry(draft, counts, Digest.fromHex(digest), state.map(Digest::fromHex)));
-          crash.reached(CrashMoment.ROUND_PUBLISHED);
-          describeHead(next);
-          crash.reached(CrashMoment.HEAD_DESCRIBED);
-          return next;
-        });
+    return lane.submit(() -> {
+      Optional<String> state =
+          stateValues == 0
+              ? Optional.empty()
+              : Optional.of(
+                  models.seal(
+                      models.unsealedStateFile(NEXT),
+                      stateValues,
+                      OptionalLong.of(checksums.state())));
+      String digest =
+          models.seal(
+              models.unsealedFile(NEXT),
+              layout.parameterCount(),
+              OptionalLong.of(checksums.model()));
+      crash.reached(CrashMoment.MODEL_SEALED);
+      ModelReference next = reference(draft.round(), digest, state);
+      ledger.publish(
+          job.runId(),
+          draft.attempt(),
+          new ModelRow(draft.round(), digest, state),
+          nextEntry(draft, counts, Digest.fromHex(digest), state.map(Digest::fromHex)));
+      crash.reached(CrashMoment.ROUND_PUBLISHED);
+      describeHead(next);
+      crash.reached(CrashMoment.HEAD_DESCRIBED);
+      return next;
+    });
   }
 
   /** Everything a reference needs, before the ledger makes it the head. */
@@ -459,25 +451,21 @@ public final class FileModelStore implements ModelStore {
 
   private List<LogEntry.Folded> folded(Draft draft, FoldCounts counts) {
     return draft.folded().entrySet().stream()
-        .map(
-            part -> {
-              Digest digest = Digest.fromHex(part.getValue().updateDigest());
-              long weight = part.getValue().weight();
-              return new LogEntry.Folded(
-                  pseudonyms.of(part.getKey()), digest, weight, counts.of(digest, weight));
-            })
+        .map(part -> {
+          Digest digest = Digest.fromHex(part.getValue().updateDigest());
+          long weight = part.getValue().weight();
+          return new LogEntry.Folded(
+              pseudonyms.of(part.getKey()), digest, weight, counts.of(digest, weight));
+        })
         .sorted(Comparator.comparing(LogEntry.Folded::pseudonym))
         .toList();
   }
 
   private List<LogEntry.Dropped> dropped(Draft draft) {
     return draft.dropped().entrySet().stream()
-        .map(
-            site ->
-                LogEntry.Dropped.saying(
-                    pseudonyms.of(site.getKey()),
-                    site.getValue().state(),
-                    site.getValue().reason()))
+        .map(site ->
+            LogEntry.Dropped.saying(
+                pseudonyms.of(site.getKey()), site.getValue().state(), site.getValue().reason()))
         .sorted(Comparator.comparing(LogEntry.Dropped::pseudonym))
         .toList();
   }

@@ -56,11 +56,10 @@ public final class HomeBases {
     }
     Path found =
         BaseFiles.find(base)
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "this coordinator lacks the base model %s: submit the job by `tributary job submit`, which uploads it"
-                            .formatted(base)));
+            .orElseThrow(() ->
+                UserErrorException.usage(
+                    "this coordinator lacks the base model %s: submit the job by `tributary job submit`, which uploads it"
+                        .formatted(base)));
     try {
       makeDirectory();
       BaseFiles.place(found, directory);

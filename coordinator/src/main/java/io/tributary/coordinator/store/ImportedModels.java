@@ -134,18 +134,17 @@ public final class ImportedModels {
   private ModelDirectory find(JobSpec job) {
     String digest = job.model().initialWeights();
     return lookFor(job)
-        .orElseThrow(
-            () ->
-                new UserErrorException(
-                    Kind.USAGE,
-                    "model.initial-weights is "
-                        + digest
-                        + " but no model in "
-                        + directory
-                        + " has that digest, nor is it the newest of a job of this home: put it"
-                        + " there with tributary model import --out "
-                        + directory.resolve("NAME")
-                        + " --from SOURCE"));
+        .orElseThrow(() ->
+            new UserErrorException(
+                Kind.USAGE,
+                "model.initial-weights is "
+                    + digest
+                    + " but no model in "
+                    + directory
+                    + " has that digest, nor is it the newest of a job of this home: put it"
+                    + " there with tributary model import --out "
+                    + directory.resolve("NAME")
+                    + " --from SOURCE"));
   }
 
   private static Optional<ModelDirectory> among(List<Path> candidates, String digest) {

@@ -75,16 +75,15 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
 
   @Override
   public void accept(RoundRecord record) {
-    lane.execute(
-        () -> {
-          try {
-            write(new Attempt(record.round(), record.attempt()), Json.of(record));
-          } catch (IOException | LedgerException e) {
-            stale = true;
-            LOG.error(
-                "round {} is recorded, but not in {} yet: {}", record.round(), file, e.toString());
-          }
-        });
+    lane.execute(() -> {
+      try {
+        write(new Attempt(record.round(), record.attempt()), Json.of(record));
+      } catch (IOException | LedgerException e) {
+        stale = true;
+        LOG.error(
+            "round {} is recorded, but not in {} yet: {}", record.round(), file, e.toString());
+      }
+    });
   }
 
   private void write(Attempt attempt, String json) throws IOException {

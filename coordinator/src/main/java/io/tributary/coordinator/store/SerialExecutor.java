@@ -99,10 +99,9 @@ final class SerialExecutor implements Executor {
   }
 
   CompletableFuture<Void> perform(Task task) {
-    return submit(
-        () -> {
-          task.run();
-          return null;
-        });
+    return submit(() -> {
+      task.run();
+      return null;
+    });
   }
 }

@@ -93,38 +93,36 @@ final class SpoolExamination {
   /** See {@link SpoolUploadStore#examine}. */
   CompletableFuture<Void> examine(boolean discarding) {
     return damages(receipts.committed(), !discarding)
-        .thenAccept(
-            damages -> {
-              if (!discarding) {
-                requireNone(damages);
-              }
-              examined = Optional.of(damages);
-            });
+        .thenAccept(damages -> {
+          if (!discarding) {
+            requireNone(damages);
+          }
+          examined = Optional.of(damages);
+        });
   }
 
   /** See {@link SpoolUploadStore#discardDamaged}. */
   CompletableFuture<List<SiteName>> discardDamaged() {
     int round = receipts.openRound();
     return damages(receipts.committed(), false)
-        .thenApply(
-            damages -> {
-              List<SiteName> sites = new ArrayList<>();
-              for (Damage damage : damages) {
-                SiteName site = damage.row().site();
-                LOG.warn(
-                    "job={} an accepted update is discarded, its site is asked again: {}",
-                    job.name(),
-                    damage);
-                ledger.discardUpload(
-                    job.runId(),
-                    round,
-                    site,
-                    "the accepted update was damaged on the coordinator's disk and its operator"
-                        + " discarded it");
-                sites.add(site);
-              }
-              return sites;
-            });
+        .thenApply(damages -> {
+          List<SiteName> sites = new ArrayList<>();
+          for (Damage damage : damages) {
+            SiteName site = damage.row().site();
+            LOG.warn(
+                "job={} an accepted update is discarded, its site is asked again: {}",
+                job.name(),
+                damage);
+            ledger.discardUpload(
+                job.runId(),
+                round,
+                site,
+                "the accepted update was damaged on the coordinator's disk and its operator"
+                    + " discarded it");
+            sites.add(site);
+          }
+          return sites;
+        });
   }
 
   /** Fails if one of these updates is damaged, or its key cannot be read. */
@@ -185,17 +183,15 @@ final class SpoolExamination {
           examined.get().stream().filter(damage -> committed.contains(damage.row())).toList());
     }
     return housekeeping
-        .perform(
-            () -> {
-              SortedSet<Integer> rounds =
-                  new TreeSet<>(keys.rounds().tailSet(receipts.openRound()));
-              if (keysNeeded) {
-                committed.forEach(row -> rounds.add(row.round()));
-              }
-              for (int round : rounds) {
-                keys.requireReadable(round);
-              }
-            })
+        .perform(() -> {
+          SortedSet<Integer> rounds = new TreeSet<>(keys.rounds().tailSet(receipts.openRound()));
+          if (keysNeeded) {
+            committed.forEach(row -> rounds.add(row.round()));
+          }
+          for (int round : rounds) {
+            keys.requireReadable(round);
+          }
+        })
         .thenCompose(nothing -> check(committed, row -> false));
   }
 

@@ -195,11 +195,10 @@ final class SpoolUpload {
   private void forceEarly(ChunkSpool filling) {
     if (forcing.compareAndSet(false, true)) {
       try {
-        writing.execute(
-            () -> {
-              forcing.set(false);
-              filling.forceEarly();
-            });
+        writing.execute(() -> {
+          forcing.set(false);
+          filling.forceEarly();
+        });
       } catch (RejectedExecutionException e) {
         LOG.debug("the coordinator is closing: spools are not written ahead any more");
       }
@@ -225,11 +224,10 @@ final class SpoolUpload {
     Optional<String> violation =
         values
             .violation()
-            .or(
-                () ->
-                    job.spec().needs(Algorithm.Need.NOTE)
-                        ? job.spec().algorithmUsed().objection(values.note(), task.round())
-                        : Optional.empty());
+            .or(() ->
+                job.spec().needs(Algorithm.Need.NOTE)
+                    ? job.spec().algorithmUsed().objection(values.note(), task.round())
+                    : Optional.empty());
     if (violation.isPresent()) {
       refused = Optional.of(new Commit.Refused(violation.get()));
       close();

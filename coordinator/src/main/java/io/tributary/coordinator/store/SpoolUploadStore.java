@@ -181,19 +181,18 @@ public final class SpoolUploadStore implements UploadStore {
     ByteBuf chunk = data.retain();
     return upload
         .lane()
-        .submit(
-            () -> {
-              long before = upload.verifiedBytes();
-              if (upload.accept(index, chunk)) {
-                long total = upload.manifest().totalBytes();
-                long step = Math.max(1, total / PROGRESS_STEPS);
-                long now = upload.verifiedBytes();
-                if (before / step != now / step || now == total) {
-                  progress.advanced(site, task, now, total);
-                }
-              }
-              return (Void) null;
-            })
+        .submit(() -> {
+          long before = upload.verifiedBytes();
+          if (upload.accept(index, chunk)) {
+            long total = upload.manifest().totalBytes();
+            long step = Math.max(1, total / PROGRESS_STEPS);
+            long now = upload.verifiedBytes();
+            if (before / step != now / step || now == total) {
+              progress.advanced(site, task, now, total);
+            }
+          }
+          return (Void) null;
+        })
         .whenComplete((nothing, failure) -> chunk.release());
   }
 
@@ -225,16 +224,14 @@ public final class SpoolUploadStore implements UploadStore {
   public CompletableFuture<Void> reopen(List<UploadRow> committed) {
     return examination
         .requireSound(committed)
-        .thenCompose(
-            nothing ->
-                housekeeping.perform(
-                    () -> {
-                      for (int round : directory.rounds()) {
-                        if (round < receipts.openRound()) {
-                          directory.endRound(round);
-                        }
-                      }
-                    }));
+        .thenCompose(nothing ->
+            housekeeping.perform(() -> {
+              for (int round : directory.rounds()) {
+                if (round < receipts.openRound()) {
+                  directory.endRound(round);
+                }
+              }
+            }));
   }
 
   @Override
@@ -278,10 +275,8 @@ public final class SpoolUploadStore implements UploadStore {
   public void erase(SiteName site, TaskId task) {
     quietly(
         close(uploads.remove(new Key(site, task)))
-            .thenCompose(
-                nothing ->
-                    housekeeping.perform(
-                        () -> directory.release(task.round(), task.attempt(), site))),
+            .thenCompose(nothing ->
+                housekeeping.perform(() -> directory.release(task.round(), task.attempt(), site))),
         "spool of task " + task + " of site " + site + " is not erased");
   }
 
@@ -297,14 +292,12 @@ public final class SpoolUploadStore implements UploadStore {
   /** The job has ended for good, and the ledger says so: nothing of it is spooled any more. */
   public CompletableFuture<Void> jobEnded() {
     return closeAll(key -> true)
-        .thenCompose(
-            nothing ->
-                housekeeping.perform(
-                    () -> {
-                      for (int round : directory.rounds()) {
-                        directory.endRound(round);
-                      }
-                    }));
+        .thenCompose(nothing ->
+            housekeeping.perform(() -> {
+              for (int round : directory.rounds()) {
+                directory.endRound(round);
+              }
+            }));
   }
 
   /** Closes every file and forgets the keys; completes when all work that was asked for is done. */
@@ -332,11 +325,10 @@ public final class SpoolUploadStore implements UploadStore {
   /** What is not erased now is erased at the next recovery. */
   private void quietly(CompletableFuture<Void> work, String failed) {
     CompletableFuture<Void> logged =
-        work.exceptionally(
-            failure -> {
-              LOG.warn("{}", failed, failure);
-              return null;
-            });
+        work.exceptionally(failure -> {
+          LOG.warn("{}", failed, failure);
+          return null;
+        });
     long number = erasures.incrementAndGet();
     erasing.put(number, logged);
     var unused = logged.whenComplete((nothing, never) -> erasing.remove(number));

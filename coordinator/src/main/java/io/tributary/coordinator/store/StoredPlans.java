@@ -83,11 +83,9 @@ public final class StoredPlans {
     String name = row.runId() + ".stated";
     try {
       return read(name)
-          .map(
-              json ->
-                  StatedJob.fromJson(
-                      new String(json, StandardCharsets.UTF_8),
-                      directory.resolve(name).toString()));
+          .map(json ->
+              StatedJob.fromJson(
+                  new String(json, StandardCharsets.UTF_8), directory.resolve(name).toString()));
     } catch (UserErrorException e) {
       LoggerFactory.getLogger(StoredPlans.class).warn("{}", e.getMessage());
       return Optional.empty();
@@ -186,9 +184,8 @@ public final class StoredPlans {
   public List<PlanNote> notes(String runId) {
     return read(runId + ".plan")
         .map(StoredPlans::parseNotes)
-        .or(
-            () ->
-                read(runId + ".txt").map(text -> untyped(new String(text, StandardCharsets.UTF_8))))
+        .or(() ->
+            read(runId + ".txt").map(text -> untyped(new String(text, StandardCharsets.UTF_8))))
         .orElse(List.of());
   }
 
@@ -206,12 +203,11 @@ public final class StoredPlans {
       Optional<byte[]> json = read(name);
       Unmasked plan = json.isEmpty() ? null : Json.MAPPER.readValue(json.get(), Unmasked.class);
       return Optional.ofNullable(plan)
-          .filter(
-              any ->
-                  any.format() == UNMASKED_FORMAT
-                      && any.job() != null
-                      && any.sites() != null
-                      && any.notes() != null)
+          .filter(any ->
+              any.format() == UNMASKED_FORMAT
+                  && any.job() != null
+                  && any.sites() != null
+                  && any.notes() != null)
           .filter(any -> any.spec().name().equals(row.name()));
     } catch (IOException | UserErrorException e) {
       LoggerFactory.getLogger(StoredPlans.class)

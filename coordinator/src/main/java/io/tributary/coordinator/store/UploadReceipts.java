@@ -63,9 +63,8 @@ final class UploadReceipts {
     return ledger
         .upload(job.runId(), task.round(), site)
         .filter(row -> row.attempt() == task.attempt())
-        .filter(
-            row ->
-                row.state() == UploadRow.State.COMMITTED || row.state() == UploadRow.State.FOLDED);
+        .filter(row ->
+            row.state() == UploadRow.State.COMMITTED || row.state() == UploadRow.State.FOLDED);
   }
 
   /** What to answer to a commit of an update whose task has one already. */
@@ -97,17 +96,16 @@ final class UploadReceipts {
     Digest digest = facts.manifest().digest();
     SignedStatement receipt =
         promised(site, task, facts)
-            .orElseGet(
-                () ->
-                    signer.sign(
-                        new Receipt(
-                            task,
-                            site,
-                            pseudonyms.of(site),
-                            digest,
-                            facts.weight(),
-                            Digest.fromHex(facts.baseDigest()),
-                            clock.instant())));
+            .orElseGet(() ->
+                signer.sign(
+                    new Receipt(
+                        task,
+                        site,
+                        pseudonyms.of(site),
+                        digest,
+                        facts.weight(),
+                        Digest.fromHex(facts.baseDigest()),
+                        clock.instant())));
     CommitResult result =
         ledger.commitUpload(
             new UploadRow(

@@ -81,17 +81,14 @@ final class Enrolments {
       return List.of();
     }
     return register.list().stream()
-        .filter(
-            entry ->
-                entry.certificate() == null
-                    || PeerIdentity.Person.of(entry.certificate()).isEmpty())
+        .filter(entry ->
+            entry.certificate() == null || PeerIdentity.Person.of(entry.certificate()).isEmpty())
         .sorted(Comparator.comparing(SiteRegister.Entry::site))
-        .map(
-            entry ->
-                new Site(
-                    entry.site().value(),
-                    entry.state(),
-                    entry.until() == null ? null : entry.until().toString()))
+        .map(entry ->
+            new Site(
+                entry.site().value(),
+                entry.state(),
+                entry.until() == null ? null : entry.until().toString()))
         .toList();
   }
 

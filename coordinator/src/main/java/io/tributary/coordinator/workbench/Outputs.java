@@ -46,11 +46,10 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
       boolean trees = spec.analysis().trees() != null;
       return AnalysisState.in(new ModelDirectory(Path.of(job.models())))
           .flatMap(AnalysisState::model)
-          .map(
-              model ->
-                  withModel(
-                      trees ? List.of(model("xgboost", "The trees, for XGBoost.")) : List.of(),
-                      Trial.of(model, trees)))
+          .map(model ->
+              withModel(
+                  trees ? List.of(model("xgboost", "The trees, for XGBoost.")) : List.of(),
+                  Trial.of(model, trees)))
           .orElse(new Outputs(REPORTS, null, "This analysis has no model to download or try."));
     }
     if (spec.model().personal() != null

@@ -96,11 +96,10 @@ final class Tasks implements AutoCloseable {
     String id = purpose + "." + unique;
     Task task = new Task(id, visitor, directory.resolve(unique), order.makesFile());
     tasks.put(id, task);
-    pool.execute(
-        () -> {
-          task.run(chosen, order);
-          ended(id, task);
-        });
+    pool.execute(() -> {
+      task.run(chosen, order);
+      ended(id, task);
+    });
     return Answer.of(202, task.view());
   }
 

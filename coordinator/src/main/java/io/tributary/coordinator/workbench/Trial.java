@@ -65,9 +65,8 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
           : new Trial(
               Kind.ROW,
               table.features().stream()
-                  .map(
-                      feature ->
-                          Field.cell(feature.name(), feature.values(), feature.gap() != null))
+                  .map(feature ->
+                      Field.cell(feature.name(), feature.values(), feature.gap() != null))
                   .toList(),
               "");
     }
@@ -141,9 +140,8 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
         request
             .path("history")
             .valueStream()
-            .map(
-                turn ->
-                    new Order.Turn(turn.path("question").asText(), turn.path("answer").asText()))
+            .map(turn ->
+                new Order.Turn(turn.path("question").asText(), turn.path("answer").asText()))
             .toList());
   }
 

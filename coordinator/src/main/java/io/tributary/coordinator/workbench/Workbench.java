@@ -151,11 +151,10 @@ public final class Workbench implements AutoCloseable {
         Outputs.of(job, readsTexts).downloads().stream()
             .filter(each -> each.id() == product)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    UserErrorException.refused(
-                        "job %s is %s and has no %s to download"
-                            .formatted(call.name(), job.state(), product)));
+            .orElseThrow(() ->
+                UserErrorException.refused(
+                    "job %s is %s and has no %s to download"
+                        .formatted(call.name(), job.state(), product)));
     return tasks.start(
         call.visitor(),
         call.name() + "-" + product,

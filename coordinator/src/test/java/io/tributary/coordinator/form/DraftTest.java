@@ -127,11 +127,10 @@ survival   | analysis.time           | ''            | missing
   void anErrorStandsAtItsField(String template, String key, String typed, String says) {
     assertThat(draft(template, Map.of(key, typed)).problems())
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.field()).as(problem.message()).isEqualTo(key);
-              assertThat(problem.message()).contains(says);
-            });
+        .satisfies(problem -> {
+          assertThat(problem.field()).as(problem.message()).isEqualTo(key);
+          assertThat(problem.message()).contains(says);
+        });
   }
 
   @Test
@@ -217,18 +216,18 @@ survival   | analysis.time           | ''            | missing
         .isEqualTo(
             JobSpec.fromYaml(
                 """
-  name: study
-  purpose: 'Triage: who is ill?'
-  sites: [a, b]
-  dataset: visits
+                name: study
+                purpose: 'Triage: who is ill?'
+                sites: [a, b]
+                dataset: visits
 
-  round: {cohort: 2}
-  model: {preset: logistic-regression}
+                round: {cohort: 2}
+                model: {preset: logistic-regression}
 
-  data:
-    label: {name: ill, classes: [no, yes]}
-    features: [{name: age, range: [-1.5, 90], gap: 50}, {name: sex, values: [f, m]}]
-  """));
+                data:
+                  label: {name: ill, classes: [no, yes]}
+                  features: [{name: age, range: [-1.5, 90], gap: 50}, {name: sex, values: [f, m]}]
+                """));
   }
 
   @Test

@@ -17,16 +17,15 @@ class AnswerSharesTest {
   private static AnswerShares of(int... counts) {
     List<RoundRecord.SiteLoss> sites =
         IntStream.range(0, counts.length / 2)
-            .mapToObj(
-                i ->
-                    new RoundRecord.SiteLoss(
-                        "s" + i,
-                        "reported",
-                        null,
-                        1.0,
-                        999L,
-                        null,
-                        new RightAnswers(counts[2 * i], counts[2 * i + 1], null)))
+            .mapToObj(i ->
+                new RoundRecord.SiteLoss(
+                    "s" + i,
+                    "reported",
+                    null,
+                    1.0,
+                    999L,
+                    null,
+                    new RightAnswers(counts[2 * i], counts[2 * i + 1], null)))
             .toList();
     RightAnswers all =
         sites.stream()
@@ -83,9 +82,8 @@ class AnswerSharesTest {
   @CsvSource({"3, 2", "-1, 2", "0, -1", "0, 10"})
   void countsThatNineTokensCannotGiveAreRefused(long right, long total) {
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                new HeldOutLoss(
-                    1, 9, AnswerSums.NONE, null, null, new RightAnswers(right, total, null)));
+        .isThrownBy(() ->
+            new HeldOutLoss(
+                1, 9, AnswerSums.NONE, null, null, new RightAnswers(right, total, null)));
   }
 }

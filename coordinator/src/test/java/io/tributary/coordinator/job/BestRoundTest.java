@@ -19,9 +19,8 @@ class BestRoundTest {
   private static RoundRecord round(int round, double... losses) {
     List<RoundRecord.SiteLoss> sites =
         IntStream.range(0, losses.length)
-            .mapToObj(
-                i ->
-                    new RoundRecord.SiteLoss("s" + i, "reported", null, losses[i], 10L, null, null))
+            .mapToObj(i ->
+                new RoundRecord.SiteLoss("s" + i, "reported", null, losses[i], 10L, null, null))
             .toList();
     return new RoundRecord(
         "t",

@@ -294,11 +294,10 @@ class CrashTest {
           if (outcome.hasReceipt()) {
             int round = TaskId.fromProto(outcome.getKey()).round();
             assertThat(world.ledger.upload(world.run.runId(), round, site.name()))
-                .hasValueSatisfying(
-                    row -> {
-                      assertThat(row.state()).isEqualTo(UploadRow.State.FOLDED);
-                      assertThat(row.receipt()).isEqualTo(outcome.getReceipt());
-                    });
+                .hasValueSatisfying(row -> {
+                  assertThat(row.state()).isEqualTo(UploadRow.State.FOLDED);
+                  assertThat(row.receipt()).isEqualTo(outcome.getReceipt());
+                });
           }
         }
       }

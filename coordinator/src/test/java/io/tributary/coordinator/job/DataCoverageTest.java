@@ -27,17 +27,16 @@ class DataCoverageTest {
   private static void train(DataCoverage coverage, int rounds, Map<String, Long> sizes) {
     List<RoundRecord.Site> sites =
         sizes.entrySet().stream()
-            .map(
-                site ->
-                    new RoundRecord.Site(
-                        site.getKey(),
-                        "folded",
-                        null,
-                        1,
-                        0,
-                        site.getValue(),
-                        "",
-                        Map.of("training-loss", 1.0)))
+            .map(site ->
+                new RoundRecord.Site(
+                    site.getKey(),
+                    "folded",
+                    null,
+                    1,
+                    0,
+                    site.getValue(),
+                    "",
+                    Map.of("training-loss", 1.0)))
             .toList();
     for (int round = 1; round <= rounds; round++) {
       coverage.add(

@@ -450,15 +450,14 @@ class JobRunnerTest {
   void twoRunsOfTheSameScriptsGiveTheSameRecords() {
     List<List<RoundRecord>> runs =
         List.of("first", "second").stream()
-            .map(
-                name -> {
-                  World world = new World(home.resolve(name), World.job(2, World.rules(2, 1, 1)));
-                  for (String site : List.of("x", "y", "z")) {
-                    world.connect(new ScriptedSite(world, site, 0.125f, site.charAt(0)));
-                  }
-                  var unused = world.play();
-                  return world.records();
-                })
+            .map(name -> {
+              World world = new World(home.resolve(name), World.job(2, World.rules(2, 1, 1)));
+              for (String site : List.of("x", "y", "z")) {
+                world.connect(new ScriptedSite(world, site, 0.125f, site.charAt(0)));
+              }
+              var unused = world.play();
+              return world.records();
+            })
             .toList();
     assertThat(runs.get(1)).isEqualTo(runs.get(0));
   }

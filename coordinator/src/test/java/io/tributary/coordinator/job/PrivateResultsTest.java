@@ -18,15 +18,13 @@ class PrivateResultsTest {
       double truth, int records, double noise) {
     Random random = new Random(1);
     long covered =
-        DoubleStream.generate(
-                () ->
-                    random.doubles(records).filter(draw -> draw < truth).count()
-                        + noise * random.nextGaussian())
+        DoubleStream.generate(() ->
+                random.doubles(records).filter(draw -> draw < truth).count()
+                    + noise * random.nextGaussian())
             .limit(2_000)
-            .mapToObj(
-                right ->
-                    PrivateResults.interval(
-                        Math.max(0, Math.min(1, right / records)), records, noise * noise))
+            .mapToObj(right ->
+                PrivateResults.interval(
+                    Math.max(0, Math.min(1, right / records)), records, noise * noise))
             .filter(interval -> interval.lower() <= truth && truth <= interval.upper())
             .count();
     assertThat(covered).isGreaterThan(1_870);

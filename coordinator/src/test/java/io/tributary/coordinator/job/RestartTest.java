@@ -73,11 +73,10 @@ class RestartTest {
     assertThat(aborted.sites())
         .filteredOn(site -> site.site().equals("a-good"))
         .singleElement()
-        .satisfies(
-            site -> {
-              assertThat(site.state()).isEqualTo("durable");
-              assertThat(site.metrics()).containsEntry("training-loss", 2.0);
-            });
+        .satisfies(site -> {
+          assertThat(site.state()).isEqualTo("durable");
+          assertThat(site.metrics()).containsEntry("training-loss", 2.0);
+        });
     assertThat(committed.sites())
         .extracting(site -> site.site() + " " + site.state() + " " + site.attempt())
         .containsExactly("a-good folded 1", "c-substitute folded 2");

@@ -77,21 +77,17 @@ class StalledSiteTest {
     List<RoundRecord> rounds = world.records().subList(1, ROUNDS + 1);
     assertThat(rounds).extracting(RoundRecord::attempt).containsOnly(1);
     assertThat(rounds)
-        .allSatisfy(
-            round ->
-                assertThat(round.sites())
-                    .filteredOn(site -> site.state().equals("folded"))
-                    .hasSize(3));
+        .allSatisfy(round ->
+            assertThat(round.sites()).filteredOn(site -> site.state().equals("folded")).hasSize(3));
     List<RoundRecord> held =
         rounds.stream().filter(round -> round.seconds() > 2 * UNDISTURBED_SECONDS).toList();
     assertThat(held).as("each time it has to prove itself for longer").hasSizeBetween(1, 2);
     assertThat(held.get(0).sites())
         .filteredOn(site -> site.site().equals("idler"))
         .singleElement()
-        .satisfies(
-            site ->
-                assertThat(site.reason())
-                    .matches("it made no progress for ([67]\\d|80) s while expected to answer"));
+        .satisfies(site ->
+            assertThat(site.reason())
+                .matches("it made no progress for ([67]\\d|80) s while expected to answer"));
   }
 
   @Test
@@ -156,10 +152,9 @@ class StalledSiteTest {
     assertThat(held.get(0).reason()).startsWith("the deadline of 10 min passed, and ");
     assertThat(held.get(0).pace())
         .singleElement()
-        .satisfies(
-            pace ->
-                assertThat(pace.reason())
-                    .startsWith("selected last, because tasks of it stalled or were overdue (1)"));
+        .satisfies(pace ->
+            assertThat(pace.reason())
+                .startsWith("selected last, because tasks of it stalled or were overdue (1)"));
   }
 
   private static boolean hasIdler(RoundRecord record) {

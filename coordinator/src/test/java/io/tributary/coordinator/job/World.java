@@ -256,11 +256,9 @@ final class World implements SiteGateway, Timer {
   private CompletableFuture<Object> slowly(CompletableFuture<?> answer, int millis) {
     CompletableFuture<Object> late = new CompletableFuture<>();
     var unused =
-        answer.thenAccept(
-            value -> {
-              Runnable unusedCancel =
-                  schedule(time.nowMillis() + millis, () -> late.complete(value));
-            });
+        answer.thenAccept(value -> {
+          Runnable unusedCancel = schedule(time.nowMillis() + millis, () -> late.complete(value));
+        });
     return late;
   }
 
@@ -389,12 +387,11 @@ final class World implements SiteGateway, Timer {
       return;
     }
     up += message.getSerializedSize();
-    queue.add(
-        () -> {
-          if (connected.contains(site)) {
-            runner.received(site, message);
-          }
-        });
+    queue.add(() -> {
+      if (connected.contains(site)) {
+        runner.received(site, message);
+      }
+    });
   }
 
   void chunksFromSite(

@@ -263,13 +263,12 @@ class LedgerFileTest {
   @Test
   void letsNoSecondUploadStandWhateverTheProgramDoes() throws Exception {
     fill();
-    assertThatThrownBy(
-            () ->
-                change(
-                    file,
-                    "INSERT INTO uploads SELECT run, round, site, position + 100, attempt, 'other',"
-                        + " total_bytes, chunk_bytes, weight, metrics, 'COMMITTED', '', receipt, 0"
-                        + " FROM uploads"))
+    assertThatThrownBy(() ->
+            change(
+                file,
+                "INSERT INTO uploads SELECT run, round, site, position + 100, attempt, 'other',"
+                    + " total_bytes, chunk_bytes, weight, metrics, 'COMMITTED', '', receipt, 0"
+                    + " FROM uploads"))
         .isInstanceOf(SQLException.class)
         .hasMessageContaining("UNIQUE");
     assertThatThrownBy(() -> change(file, "UPDATE uploads SET state = 'COMMITTED'"))

@@ -143,11 +143,10 @@ class LedgersAgreePropertyTest {
     List<TaskRow> tasks =
         SITES.stream()
             .filter(each -> step.sites() >> SITES.indexOf(each) != 1)
-            .map(
-                each ->
-                    opens
-                        ? Rows.working(each, attempt)
-                        : new TaskRow(each, attempt, "durable", "", step.variant()))
+            .map(each ->
+                opens
+                    ? Rows.working(each, attempt)
+                    : new TaskRow(each, attempt, "durable", "", step.variant()))
             .toList();
     String reason = "reason " + step.variant();
     return switch (step.what()) {

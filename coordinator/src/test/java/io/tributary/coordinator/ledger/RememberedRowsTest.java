@@ -68,11 +68,10 @@ class RememberedRowsTest {
 
     void committed(Runnable work) {
       Object unused =
-          ledger.write(
-              () -> {
-                work.run();
-                return "done";
-              });
+          ledger.write(() -> {
+            work.run();
+            return "done";
+          });
     }
 
     @Override
@@ -84,11 +83,10 @@ class RememberedRowsTest {
   @Test
   void aRunThatWasAddedAndRolledBackIsNotThere() {
     try (Tables tables = new Tables()) {
-      tables.rolledBack(
-          () -> {
-            tables.runs.insert(Rows.run("words"));
-            assertThat(tables.runs.find(RUN)).isPresent();
-          });
+      tables.rolledBack(() -> {
+        tables.runs.insert(Rows.run("words"));
+        assertThat(tables.runs.find(RUN)).isPresent();
+      });
       assertThat(tables.ledger.read(() -> tables.runs.find(RUN))).isEmpty();
     }
   }
@@ -97,12 +95,10 @@ class RememberedRowsTest {
   void aMoveOfARunThatWasRolledBackIsForgotten() {
     try (Tables tables = new Tables()) {
       tables.committed(() -> tables.runs.insert(Rows.run("words")));
-      tables.rolledBack(
-          () -> {
-            tables.runs.move(tables.runs.find(RUN).orElseThrow(), JobState.PAUSED, "by mistake");
-            assertThat(tables.runs.find(RUN).orElseThrow().row().state())
-                .isEqualTo(JobState.PAUSED);
-          });
+      tables.rolledBack(() -> {
+        tables.runs.move(tables.runs.find(RUN).orElseThrow(), JobState.PAUSED, "by mistake");
+        assertThat(tables.runs.find(RUN).orElseThrow().row().state()).isEqualTo(JobState.PAUSED);
+      });
       assertThat(tables.state()).isEqualTo(JobState.QUEUED);
     }
   }

@@ -89,13 +89,12 @@ class StatementsTest {
                     .first("SELECT name FROM pets ORDER BY name", Statements.Row::text)
                     .orElseThrow());
     assertThat(first).isEqualTo("cat");
-    assertThatThrownBy(
-            () ->
-                statements.all(
-                    "SELECT name FROM pets ORDER BY name",
-                    row -> {
-                      throw new IllegalStateException("unreadable");
-                    }))
+    assertThatThrownBy(() ->
+            statements.all(
+                "SELECT name FROM pets ORDER BY name",
+                row -> {
+                  throw new IllegalStateException("unreadable");
+                }))
         .isInstanceOf(IllegalStateException.class);
     statements.update("DROP TABLE pets"); // SQLite refuses that while a query is open
   }

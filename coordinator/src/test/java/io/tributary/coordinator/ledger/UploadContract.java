@@ -331,11 +331,10 @@ abstract class UploadContract extends LedgerContract {
       for (int i = 0; i < threads; i++) {
         int each = i;
         results.add(
-            pool.submit(
-                () -> {
-                  start.await();
-                  return work.apply(each);
-                }));
+            pool.submit(() -> {
+              start.await();
+              return work.apply(each);
+            }));
       }
       for (Future<CommitResult> result : results) {
         result.get();

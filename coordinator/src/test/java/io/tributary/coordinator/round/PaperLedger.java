@@ -145,26 +145,20 @@ final class PaperLedger {
     SortedMap<SiteName, SiteTask> mine = new TreeMap<>();
     SortedMap<SiteName, SiteTask> excluded = new TreeMap<>();
     List<SiteName> commits = new ArrayList<>();
-    tasks.forEach(
-        (site, task) -> {
-          if (!(task.state() instanceof SiteState.Refused)) {
-            mine.put(
+    tasks.forEach((site, task) -> {
+      if (!(task.state() instanceof SiteState.Refused)) {
+        mine.put(
+            site,
+            withRow(
                 site,
-                withRow(
-                    site,
-                    new SiteTask(
-                        task.attempt(),
-                        task.state(),
-                        OptionalLong.empty(),
-                        0,
-                        Patience.FULL,
-                        false)));
-          } else if (task.attempt() < attempt) {
-            excluded.put(site, task);
-          } else {
-            mine.put(site, task);
-          }
-        });
+                new SiteTask(
+                    task.attempt(), task.state(), OptionalLong.empty(), 0, Patience.FULL, false)));
+      } else if (task.attempt() < attempt) {
+        excluded.put(site, task);
+      } else {
+        mine.put(site, task);
+      }
+    });
     for (Row row : rows) {
       if (row.state == RowState.COMMITTED
           && mine.get(row.site).state() instanceof SiteState.Durable) {

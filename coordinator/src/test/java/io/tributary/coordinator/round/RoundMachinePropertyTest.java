@@ -63,9 +63,8 @@ class RoundMachinePropertyTest {
             Arbitraries.integers().between(0, 2),
             Arbitraries.integers().between(0, 3),
             Arbitraries.integers().between(1, 3))
-        .as(
-            (cohort, extra, below, attempts) ->
-                Rounds.plan(cohort, cohort + extra, Math.max(1, cohort - below), attempts));
+        .as((cohort, extra, below, attempts) ->
+            Rounds.plan(cohort, cohort + extra, Math.max(1, cohort - below), attempts));
   }
 
   @Provide

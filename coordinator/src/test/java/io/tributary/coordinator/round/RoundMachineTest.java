@@ -191,11 +191,10 @@ class RoundMachineTest {
         .isInstanceOfSatisfying(Aborted.class, aborted -> assertThat(aborted.last()).isFalse());
     assertThat(play.effects(RecordAttempt.class))
         .singleElement()
-        .satisfies(
-            attempt ->
-                assertThat(attempt.reason())
-                    .isEqualTo(
-                        "the deadline of 10 s passed, and 1 of 2 updates had arrived; the quorum is 2"));
+        .satisfies(attempt ->
+            assertThat(attempt.reason())
+                .isEqualTo(
+                    "the deadline of 10 s passed, and 1 of 2 updates had arrived; the quorum is 2"));
     assertThat(play.effects(Conclude.class))
         .singleElement()
         .returns(Outcome.WITHDRAWN, Conclude::outcome)

@@ -131,12 +131,11 @@ class RoundResumePropertyTest {
       if (conclude.outcome() == Outcome.ACCEPTED) {
         assertThat(ledger.rows)
             .as("a receipt stands in the ledger")
-            .anyMatch(
-                row ->
-                    row.site.equals(key.site())
-                        && row.attempt == key.attempt()
-                        && row.state == PaperLedger.RowState.COMMITTED
-                        && row.receipt.equals(conclude.receipt().orElseThrow()));
+            .anyMatch(row ->
+                row.site.equals(key.site())
+                    && row.attempt == key.attempt()
+                    && row.state == PaperLedger.RowState.COMMITTED
+                    && row.receipt.equals(conclude.receipt().orElseThrow()));
         accepted.add(key);
       } else {
         assertThat(accepted)
@@ -250,9 +249,8 @@ class RoundResumePropertyTest {
             Arbitraries.integers().between(0, 2),
             Arbitraries.integers().between(0, 3),
             Arbitraries.integers().between(1, 3))
-        .as(
-            (cohort, extra, below, attempts) ->
-                Rounds.plan(cohort, cohort + extra, Math.max(1, cohort - below), attempts));
+        .as((cohort, extra, below, attempts) ->
+            Rounds.plan(cohort, cohort + extra, Math.max(1, cohort - below), attempts));
   }
 
   @Provide
@@ -299,11 +297,10 @@ class RoundResumePropertyTest {
     for (Key key : survivor.toldOtherwise) {
       assertThat(survivor.ledger.rows)
           .as("told otherwise, so not in the model")
-          .noneMatch(
-              row ->
-                  row.site.equals(key.site())
-                      && row.attempt == key.attempt()
-                      && row.state == PaperLedger.RowState.FOLDED);
+          .noneMatch(row ->
+              row.site.equals(key.site())
+                  && row.attempt == key.attempt()
+                  && row.state == PaperLedger.RowState.FOLDED);
     }
   }
 }

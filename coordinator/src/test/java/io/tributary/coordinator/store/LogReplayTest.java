@@ -175,11 +175,10 @@ class LogReplayTest {
     }
     assertThat(replay())
         .hasSize(4)
-        .allSatisfy(
-            round -> {
-              assertThat(round.outcome()).as(round.detail()).isEqualTo(Outcome.REPRODUCED);
-              assertThat(round.actual()).hasValue(round.expected());
-            });
+        .allSatisfy(round -> {
+          assertThat(round.outcome()).as(round.detail()).isEqualTo(Outcome.REPRODUCED);
+          assertThat(round.actual()).hasValue(round.expected());
+        });
     assertThat(scratch).isEmptyDirectory();
   }
 

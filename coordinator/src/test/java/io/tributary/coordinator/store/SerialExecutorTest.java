@@ -27,11 +27,10 @@ class SerialExecutorTest {
     CountDownLatch done = new CountDownLatch(2_000);
     for (int i = 0; i < 2_000; i++) {
       int number = i;
-      lane.execute(
-          () -> {
-            order.add(number);
-            done.countDown();
-          });
+      lane.execute(() -> {
+        order.add(number);
+        done.countDown();
+      });
     }
     assertThat(done.await(120, TimeUnit.SECONDS)).isTrue();
     assertThat(order).isEqualTo(IntStream.range(0, 2_000).boxed().toList());
@@ -46,26 +45,23 @@ class SerialExecutorTest {
       List<String> order = new ArrayList<>();
       CountDownLatch allWait = new CountDownLatch(1);
       CountDownLatch done = new CountDownLatch(51);
-      busy.execute(
-          () -> {
-            try {
-              boolean unusedWaited = allWait.await(120, TimeUnit.SECONDS);
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            }
-          });
+      busy.execute(() -> {
+        try {
+          boolean unusedWaited = allWait.await(120, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        }
+      });
       for (int i = 0; i < 50; i++) {
-        busy.execute(
-            () -> {
-              order.add("busy");
-              done.countDown();
-            });
+        busy.execute(() -> {
+          order.add("busy");
+          done.countDown();
+        });
       }
-      other.execute(
-          () -> {
-            order.add("other");
-            done.countDown();
-          });
+      other.execute(() -> {
+        order.add("other");
+        done.countDown();
+      });
       allWait.countDown();
       assertThat(done.await(120, TimeUnit.SECONDS)).isTrue();
       assertThat(order.indexOf("other")).isLessThan(10);
@@ -80,16 +76,15 @@ class SerialExecutorTest {
     CountDownLatch started = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
     CountDownLatch done = new CountDownLatch(3);
-    lane.execute(
-        () -> {
-          started.countDown();
-          try {
-            boolean unusedReleased = release.await(120, TimeUnit.SECONDS);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-          done.countDown();
-        });
+    lane.execute(() -> {
+      started.countDown();
+      try {
+        boolean unusedReleased = release.await(120, TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      done.countDown();
+    });
     lane.execute(done::countDown);
     lane.execute(done::countDown);
     assertThat(started.await(120, TimeUnit.SECONDS)).isTrue();
@@ -102,10 +97,9 @@ class SerialExecutorTest {
   void aTaskThatThrowsDoesNotStopTheLane() throws Exception {
     SerialExecutor lane = new SerialExecutor(task -> pool.execute(() -> runIgnoringDefects(task)));
     CountDownLatch done = new CountDownLatch(1);
-    lane.execute(
-        () -> {
-          throw new IllegalStateException("defect");
-        });
+    lane.execute(() -> {
+      throw new IllegalStateException("defect");
+    });
     lane.execute(done::countDown);
     assertThat(done.await(120, TimeUnit.SECONDS)).isTrue();
   }

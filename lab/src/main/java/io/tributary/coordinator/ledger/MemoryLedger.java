@@ -430,11 +430,10 @@ public final class MemoryLedger implements Ledger {
       uploads.computeIfPresent(
           round,
           (key, ofRound) -> {
-            ofRound.replaceAll(
-                upload ->
-                    upload.state() == State.COMMITTED && which.test(upload)
-                        ? upload.in(state, reason)
-                        : upload);
+            ofRound.replaceAll(upload ->
+                upload.state() == State.COMMITTED && which.test(upload)
+                    ? upload.in(state, reason)
+                    : upload);
             return ofRound;
           });
     }

@@ -16,11 +16,10 @@ final class Together {
     List<Callable<Void>> parts = new ArrayList<>();
     for (int thread = 0; thread < threads; thread++) {
       int part = thread;
-      parts.add(
-          () -> {
-            work.accept(part);
-            return null;
-          });
+      parts.add(() -> {
+        work.accept(part);
+        return null;
+      });
     }
     long start = System.nanoTime();
     try {

@@ -33,12 +33,11 @@ final class AdmittedListener implements WireListener {
                     ByteString.copyFrom(new byte[Caller.HOME_ID_BYTES]),
                     "simulated",
                     Caller.KNOWN))
-            .thenAccept(
-                listener -> {
-                  admitted = listener;
-                  held.forEach(call -> call.accept(listener));
-                  held.clear();
-                });
+            .thenAccept(listener -> {
+              admitted = listener;
+              held.forEach(call -> call.accept(listener));
+              held.clear();
+            });
   }
 
   private void pass(Consumer<WireListener> call) {

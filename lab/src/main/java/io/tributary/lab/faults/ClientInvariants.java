@@ -99,12 +99,11 @@ final class ClientInvariants {
         byte[] receipt = row.receipt().toByteArray();
         boolean held =
             byName.get(row.site()).stream()
-                .anyMatch(
-                    site ->
-                        site.disk
-                            .content(path)
-                            .filter(bytes -> Arrays.equals(bytes, receipt))
-                            .isPresent());
+                .anyMatch(site ->
+                    site.disk
+                        .content(path)
+                        .filter(bytes -> Arrays.equals(bytes, receipt))
+                        .isPresent());
         if (row.state() == UploadRow.State.FOLDED && !held) {
           return Optional.of(
               new Violation(

@@ -159,10 +159,8 @@ final class Invariants {
   private void checkDisk() {
     head.ifPresent(model -> checkBlob(model.digest(), ".f32"));
     head.flatMap(ModelRow::optimizerState).ifPresent(state -> checkBlob(state, ".state"));
-    committed.forEach(
-        (path, row) ->
-            checkFile(
-                path, row.digest(), Promise.ACCEPTED_NOT_LOST, content -> digest(content, row)));
+    committed.forEach((path, row) ->
+        checkFile(path, row.digest(), Promise.ACCEPTED_NOT_LOST, content -> digest(content, row)));
   }
 
   private void checkBlob(String digest, String suffix) {

@@ -41,11 +41,10 @@ public record Outcome(
       text.append(line).append(System.lineSeparator());
     }
     text.append(outcome).append(" after ").append(events).append(" events");
-    violation.ifPresent(
-        broken ->
-            text.append(
-                "%nVIOLATION %s%nreplay: tributary simulate-faults --seed %d"
-                    .formatted(broken.getMessage(), schedule.seed())));
+    violation.ifPresent(broken ->
+        text.append(
+            "%nVIOLATION %s%nreplay: tributary simulate-faults --seed %d"
+                .formatted(broken.getMessage(), schedule.seed())));
     return text.append(System.lineSeparator()).toString();
   }
 }

@@ -90,12 +90,11 @@ final class SimulatedClient extends SimulatedHost {
             ports);
     var unused =
         core.ending()
-            .thenAccept(
-                ending -> {
-                  if (ending.kind() != AgentEnding.Kind.STOPPED) {
-                    life.defects().add(new IllegalStateException("the site ended: " + ending));
-                  }
-                });
+            .thenAccept(ending -> {
+              if (ending.kind() != AgentEnding.Kind.STOPPED) {
+                life.defects().add(new IllegalStateException("the site ended: " + ending));
+              }
+            });
     core.start();
   }
 

@@ -95,11 +95,10 @@ final class SimulatedCoordinator extends SimulatedHost {
     core = started;
     var unusedFailure = started.failed().thenAccept(cause -> failed(life, unwrapped(cause)));
     if (world.schedule.hasStudies()) {
-      started.start(
-          () ->
-              IntStream.rangeClosed(1, world.schedule.sites())
-                  .mapToObj(Schedule::site)
-                  .collect(Collectors.toSet()));
+      started.start(() ->
+          IntStream.rangeClosed(1, world.schedule.sites())
+              .mapToObj(Schedule::site)
+              .collect(Collectors.toSet()));
     } else {
       started.start();
     }
@@ -123,14 +122,13 @@ final class SimulatedCoordinator extends SimulatedHost {
       var unused =
           to.jobs()
               .submit(jobs.get(submitted))
-              .whenComplete(
-                  (view, failure) -> {
-                    if (failure != null) {
-                      failed(life, unwrapped(failure));
-                    } else {
-                      submitNext(to, life);
-                    }
-                  });
+              .whenComplete((view, failure) -> {
+                if (failure != null) {
+                  failed(life, unwrapped(failure));
+                } else {
+                  submitNext(to, life);
+                }
+              });
     }
   }
 
@@ -161,15 +159,14 @@ final class SimulatedCoordinator extends SimulatedHost {
           var unused =
               request
                   .apply(asked.jobs())
-                  .exceptionally(
-                      failure -> {
-                        Throwable cause = unwrapped(failure);
-                        // What the operator can put right, such as a job that has ended meanwhile.
-                        if (!(cause instanceof UserErrorException) && life.isAlive()) {
-                          failed(life, cause);
-                        }
-                        return null;
-                      });
+                  .exceptionally(failure -> {
+                    Throwable cause = unwrapped(failure);
+                    // What the operator can put right, such as a job that has ended meanwhile.
+                    if (!(cause instanceof UserErrorException) && life.isAlive()) {
+                      failed(life, cause);
+                    }
+                    return null;
+                  });
         });
   }
 

@@ -377,14 +377,10 @@ public final class Simulation {
           report(
               new Violation(Promise.NO_DEFECT, site + " took a task without its whole base model"));
         }
-        masks.ifPresent(
-            each ->
-                each.said(
-                    sites.stream()
-                        .filter(client -> client.site.equals(site))
-                        .findFirst()
-                        .orElseThrow(),
-                    message));
+        masks.ifPresent(each ->
+            each.said(
+                sites.stream().filter(client -> client.site.equals(site)).findFirst().orElseThrow(),
+                message));
       } else {
         try {
           promises.values().forEach(each -> each.told(site, message));
@@ -443,10 +439,9 @@ public final class Simulation {
 
   private String outcome() {
     return run()
-        .map(
-            run ->
-                "run is %s (%s) with %d models"
-                    .formatted(run.state(), run.reason(), rows.models(run.runId()).size()))
+        .map(run ->
+            "run is %s (%s) with %d models"
+                .formatted(run.state(), run.reason(), rows.models(run.runId()).size()))
         .orElse("there is no run");
   }
 

@@ -41,11 +41,10 @@ final class Studies {
     RoundRules rules = drawn.job().round();
     // A site whose disk fails may need its operator, so those faults are left to other schedules.
     List<Fault> faults = new ArrayList<>(drawn.faults());
-    faults.removeIf(
-        fault ->
-            fault instanceof Fault.FullDisk
-                || fault instanceof Fault.DiskError
-                || fault instanceof Fault.Pause);
+    faults.removeIf(fault ->
+        fault instanceof Fault.FullDisk
+            || fault instanceof Fault.DiskError
+            || fault instanceof Fault.Pause);
     faults.add(
         new Fault.Death(
             1,
@@ -105,11 +104,10 @@ final class Studies {
     boolean declines =
         job.name().equals(schedule.job().name())
             && schedule.faults().stream()
-                .anyMatch(
-                    fault ->
-                        fault instanceof Fault.Decline decline
-                            && Schedule.site(decline.site()).equals(site)
-                            && nowMillis < decline.untilMillis());
+                .anyMatch(fault ->
+                    fault instanceof Fault.Decline decline
+                        && Schedule.site(decline.site()).equals(site)
+                        && nowMillis < decline.untilMillis());
     if (declines || job.name().equals(MISTYPED)) {
       throw new TaskRefusedException(DECLINE);
     }

@@ -166,15 +166,14 @@ public final class JobComparison {
               "--output",
               "json"),
           home.sites().stream()
-              .map(
-                  site ->
-                      new ProcessBuilder(
-                          program,
-                          "client",
-                          "start",
-                          "--config",
-                          home.siteConfig(site).toString(),
-                          "--until-done"))
+              .map(site ->
+                  new ProcessBuilder(
+                      program,
+                      "client",
+                      "start",
+                      "--config",
+                      home.siteConfig(site).toString(),
+                      "--until-done"))
               .toList(),
           link,
           "heldOutLossFinal",

@@ -68,19 +68,18 @@ public final class OurTurns {
       case GENERATE -> generate();
       case DP_SGD -> trainPrivately();
       case CHAT, PLAIN, TEXTS, FULL, IMAGES ->
-          byTurns(
-              turn ->
-                  weights =
-                      engine
-                          .train(
-                              weights,
-                              source(turn),
-                              job.local(),
-                              plan.learningRate(),
-                              0,
-                              (step, steps, loss) -> {},
-                              () -> {})
-                          .parameters());
+          byTurns(turn ->
+              weights =
+                  engine
+                      .train(
+                          weights,
+                          source(turn),
+                          job.local(),
+                          plan.learningRate(),
+                          0,
+                          (step, steps, loss) -> {},
+                          () -> {})
+                      .parameters());
     }
     awaitOrder();
     ObjectNode end = Json.MAPPER.createObjectNode().put("name", "Tributary");
@@ -113,43 +112,41 @@ public final class OurTurns {
   private void generate() throws IOException {
     Arrays.fill(weights, 1e-4f); // as after training, no adapter is zero
     try (DecodingEngine decoder = DecodingEngines.cached().open(model, weights, 1)) {
-      byTurns(
-          turn -> {
-            int[] prompt =
-                plan.turns().get(turn).get(0).get(0).inputs().stream()
-                    .mapToInt(token -> token)
-                    .toArray();
-            int token = TokenSampler.likeliest(decoder.prefill(new int[][] {prompt}));
-            for (int written = 1; written < plan.newTokens(); written++) {
-              token = TokenSampler.likeliest(decoder.step(new int[] {token}));
-            }
-          });
+      byTurns(turn -> {
+        int[] prompt =
+            plan.turns().get(turn).get(0).get(0).inputs().stream()
+                .mapToInt(token -> token)
+                .toArray();
+        int token = TokenSampler.likeliest(decoder.prefill(new int[][] {prompt}));
+        for (int written = 1; written < plan.newTokens(); written++) {
+          token = TokenSampler.likeliest(decoder.step(new int[] {token}));
+        }
+      });
     }
   }
 
   private void trainPrivately() throws IOException {
     TokenizedTexts texts = plan.material().read().readBy(model).orElseThrow();
     SingleTexts single = texts.single(job);
-    byTurns(
-        turn -> {
-          int[][] records =
-              Plan.records(turn, texts.count())
-                  .mapToObj(text -> new int[] {text})
-                  .toArray(int[][]::new);
-          PrivateSteps steps =
-              new PrivateSteps(
-                  job,
-                  engine.use(job).byRecord(weights, single),
-                  records,
-                  (row, failure) -> {
-                    throw failure;
-                  });
-          weights =
-              model
-                  .layout()
-                  .plusTrainableDelta(
-                      weights, steps.train(plan.learningRate(), plan.noise(), done -> {}));
-        });
+    byTurns(turn -> {
+      int[][] records =
+          Plan.records(turn, texts.count())
+              .mapToObj(text -> new int[] {text})
+              .toArray(int[][]::new);
+      PrivateSteps steps =
+          new PrivateSteps(
+              job,
+              engine.use(job).byRecord(weights, single),
+              records,
+              (row, failure) -> {
+                throw failure;
+              });
+      weights =
+          model
+              .layout()
+              .plusTrainableDelta(
+                  weights, steps.train(plan.learningRate(), plan.noise(), done -> {}));
+    });
   }
 
   private Examples examples(List<Example> listed) {

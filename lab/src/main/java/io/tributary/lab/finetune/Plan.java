@@ -186,10 +186,9 @@ record Plan(
     return 2.0
         * passes
         * timed()
-            .mapToDouble(
-                example ->
-                    blocks * (tokens(example, model) + written)
-                        + head * (double) (example.asked() + written))
+            .mapToDouble(example ->
+                blocks * (tokens(example, model) + written)
+                    + head * (double) (example.asked() + written))
             .sum();
   }
 }

@@ -57,11 +57,10 @@ final class KeptModels {
     return models.values().stream()
         .filter(kept -> kept.round() == round)
         .findFirst()
-        .map(
-            kept -> {
-              float[] values = new float[kept.bytes().capacity() / Float.BYTES];
-              kept.bytes().asFloatBuffer().get(values);
-              return values;
-            });
+        .map(kept -> {
+          float[] values = new float[kept.bytes().capacity() / Float.BYTES];
+          kept.bytes().asFloatBuffer().get(values);
+          return values;
+        });
   }
 }

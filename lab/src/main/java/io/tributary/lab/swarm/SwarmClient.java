@@ -138,14 +138,13 @@ final class SwarmClient implements WireListener {
     var unused =
         connection
             .sendChunks(task, new DeltaSource(deltas, client, task.round(), update), wanted)
-            .whenComplete(
-                (nothing, failure) -> {
-                  if (failure != null) {
-                    events.failed(name + " cannot send its update: " + failure.getMessage());
-                    return;
-                  }
-                  connection.send(ClientMessages.uploadCommit(task));
-                });
+            .whenComplete((nothing, failure) -> {
+              if (failure != null) {
+                events.failed(name + " cannot send its update: " + failure.getMessage());
+                return;
+              }
+              connection.send(ClientMessages.uploadCommit(task));
+            });
   }
 
   private void outcome(TaskOutcome outcome) {

@@ -113,11 +113,10 @@ class ResumedArchivesTest {
   /** The validation loss would not do, because a site that is busy with another job gives none. */
   private static double[] trainingLosses(JsonNode round) {
     return round.required("sites").findValues("metrics").stream()
-        .map(
-            all ->
-                all.has("training-loss")
-                    ? all.get("training-loss")
-                    : all.required("training-loss-nats-per-token"))
+        .map(all ->
+            all.has("training-loss")
+                ? all.get("training-loss")
+                : all.required("training-loss-nats-per-token"))
         .mapToDouble(JsonNode::asDouble)
         .sorted()
         .toArray();

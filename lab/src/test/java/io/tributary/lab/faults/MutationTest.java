@@ -90,12 +90,11 @@ class MutationTest {
     public Long apply(String promise) {
       return LongStream.rangeClosed(1, SCHEDULES)
           .map(n -> -n)
-          .filter(
-              seed ->
-                  Simulation.run(seed)
-                      .violation()
-                      .filter(broken -> broken.promise().name().equals(promise))
-                      .isPresent())
+          .filter(seed ->
+              Simulation.run(seed)
+                  .violation()
+                  .filter(broken -> broken.promise().name().equals(promise))
+                  .isPresent())
           .findFirst()
           .orElse(0);
     }

@@ -143,22 +143,21 @@ class SimulationTest {
     AtomicLong died = new AtomicLong();
     ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     for (int i = 0; i < THREADS; i++) {
-      threads.execute(
-          () -> {
-            for (long seed = next.getAndIncrement();
-                seed <= last && broken.size() + errors.size() < MAX_REPORTED;
-                seed = next.getAndIncrement()) {
-              Outcome verdict = Simulation.run(seed);
-              published.addAndGet(verdict.publishedRounds());
-              died.addAndGet(verdict.deaths());
-              if (verdict.violation().isPresent()) {
-                broken.add(seed);
-              }
-              for (String error : ErrorLog.take()) {
-                errors.add("seed " + seed + ": " + error);
-              }
-            }
-          });
+      threads.execute(() -> {
+        for (long seed = next.getAndIncrement();
+            seed <= last && broken.size() + errors.size() < MAX_REPORTED;
+            seed = next.getAndIncrement()) {
+          Outcome verdict = Simulation.run(seed);
+          published.addAndGet(verdict.publishedRounds());
+          died.addAndGet(verdict.deaths());
+          if (verdict.violation().isPresent()) {
+            broken.add(seed);
+          }
+          for (String error : ErrorLog.take()) {
+            errors.add("seed " + seed + ": " + error);
+          }
+        }
+      });
     }
     threads.shutdown();
     assertThat(threads.awaitTermination(1, TimeUnit.HOURS)).isTrue();
@@ -291,11 +290,10 @@ class SimulationTest {
       }
     }
     LongStream.range(0, 10)
-        .forEach(
-            seed ->
-                Schedule.of(Schedule.STUDIES + seed)
-                    .faults()
-                    .forEach(fault -> seen.add(fault.getClass())));
+        .forEach(seed ->
+            Schedule.of(Schedule.STUDIES + seed)
+                .faults()
+                .forEach(fault -> seen.add(fault.getClass())));
     List<Object> all = new ArrayList<>(List.of(Fault.class.getPermittedSubclasses()));
     all.remove(Fault.PartitionAt.class); // of PartitionTest
     all.addAll(List.of(Trigger.class.getPermittedSubclasses()));

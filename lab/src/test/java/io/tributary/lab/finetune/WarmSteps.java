@@ -72,9 +72,8 @@ public final class WarmSteps {
     }
     // A box for each vector would take more than the values do. Only dots copies its values.
     kernels()
-        .forEach(
-            (name, call) ->
-                warmBytes(name, 5000, (name.startsWith("dots") ? 6L : 1L) * VALUES, call));
+        .forEach((name, call) ->
+            warmBytes(name, 5000, (name.startsWith("dots") ? 6L : 1L) * VALUES, call));
     System.out.printf(
         "Java %d on %s with %s: a warm LoRA step allocates %d KiB, and generating %d KiB%n",
         Runtime.version().feature(),

@@ -41,9 +41,8 @@ public final class HostProgram {
     System.out.println(
         "changed: "
             + System.getProperties().entrySet().stream()
-                .filter(
-                    each ->
-                        !before.entrySet().contains(each) && !each.getKey().equals("user.timezone"))
+                .filter(each ->
+                    !before.entrySet().contains(each) && !each.getKey().equals("user.timezone"))
                 .toList());
     System.out.println("XML: " + XMLInputFactory.newFactory().getClass().getModule());
     System.out.println(

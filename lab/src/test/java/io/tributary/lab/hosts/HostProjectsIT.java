@@ -75,7 +75,8 @@ class HostProjectsIT {
         """
         <project><modelVersion>4.0.0</modelVersion><groupId>a</groupId><artifactId>host</artifactId><version>1</version>
         <properties><maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target>
-        <start-class>host.Application</start-class></properties>%s</project>"""
+        <start-class>host.Application</start-class></properties>%s</project>\
+        """
             .formatted(body));
     machine.sh(
         "cd %1$s; mvn -q package %2$s %3$s:copy-dependencies %3$s:build-classpath -Dmdep.outputFile=target/path"
@@ -111,13 +112,10 @@ class HostProjectsIT {
         .noneMatch(jar -> jar.matches("(guava|jackson|protobuf)-1\\..*"))
         .filteredOn(jar -> jar.matches("(commons|protobuf|tributary-nd4j).*"))
         .isNotEmpty()
-        .allMatch(
-            jar ->
-                Stream.of("lib", "lib/engine")
-                    .anyMatch(
-                        place ->
-                            Files.exists(
-                                Path.of(System.getProperty("tributary.dist"), place, jar))));
+        .allMatch(jar ->
+            Stream.of("lib", "lib/engine")
+                .anyMatch(place ->
+                    Files.exists(Path.of(System.getProperty("tributary.dist"), place, jar))));
     assertThat(
             machine.sh(
                 "cd messages; java -cp target/messages.jar io.tributary.examples.messages.Messages predict"
@@ -146,7 +144,8 @@ class HostProjectsIT {
         public class Application implements org.springframework.boot.CommandLineRunner {
           public static void main(String[] words) { org.springframework.boot.SpringApplication.run(Application.class, words); }
           public void run(String... words) throws Exception { io.tributary.lab.hosts.HostProgram.main(words); }
-        }""");
+        }\
+        """);
     build(
         project,
         "<parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>%s</version></parent>"

@@ -34,10 +34,9 @@ public final class KillableMain {
   public static void main(String[] arguments) throws Exception {
     ProcessHandle.current()
         .parent()
-        .ifPresent(
-            parent -> {
-              var unused = parent.onExit().thenRun(() -> System.exit(1));
-            });
+        .ifPresent(parent -> {
+          var unused = parent.onExit().thenRun(() -> System.exit(1));
+        });
     List<String> words = List.of(arguments);
     Path config = Path.of(words.get(words.indexOf("--config") + 1));
     Path directory = config.toAbsolutePath().getParent();

@@ -124,10 +124,9 @@ class KilledStateIT {
 
     try (Stream<Path> files = Files.walk(directory.resolve("killed"))) {
       assertThat(
-              files.filter(
-                  file ->
-                      file.getParent().getParent().endsWith("finished")
-                          && BaseFiles.holds(file, model.base())))
+              files.filter(file ->
+                  file.getParent().getParent().endsWith("finished")
+                      && BaseFiles.holds(file, model.base())))
           .hasSameSizeAs(KillCampaign.SITES);
     }
   }

@@ -339,11 +339,10 @@ class SiegeIT {
     assertThat(
             log()
                 .lines()
-                .filter(
-                    line ->
-                        line.matches(
-                            ".*( ERROR |LEAK|site=honest-. disconnected|site=(?!honest|insider)\\S+"
-                                + " (connected|enrolled)).*"))
+                .filter(line ->
+                    line.matches(
+                        ".*( ERROR |LEAK|site=honest-. disconnected|site=(?!honest|insider)\\S+"
+                            + " (connected|enrolled)).*"))
                 .limit(5))
         .isEmpty();
     assertThat(

@@ -245,12 +245,11 @@ class WireDocumentTest {
         site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0x82, 1, 0})); // OpenRequest
     protocolError(site -> site.send(RawSite.CONTROL, new byte[] {(byte) 0x82, 9, 0})); // unknown
     protocolError(site -> site.send(HELLO));
-    protocolError(
-        site ->
-            site.send(
-                Envelope.newBuilder()
-                    .setTaskOutcome(TaskOutcome.newBuilder().setKey(key(TaskKind.TASK_KIND_TRAIN)))
-                    .build()));
+    protocolError(site ->
+        site.send(
+            Envelope.newBuilder()
+                .setTaskOutcome(TaskOutcome.newBuilder().setKey(key(TaskKind.TASK_KIND_TRAIN)))
+                .build()));
   }
 
   @Test
@@ -261,15 +260,14 @@ class WireDocumentTest {
     protocolError(site -> site.send(RawSite.CHUNK, new byte[] {2, 1, 0})); // a header of 513
     protocolError(
         site -> site.send(RawSite.CHUNK, chunk(ChunkHeader.getDefaultInstance(), (byte) 1)));
-    protocolError(
-        site ->
-            site.send(
-                RawSite.CHUNK,
-                chunk(
-                    good.toBuilder()
-                        .setKey(key(TaskKind.TASK_KIND_TRAIN).setRunId("../../etc"))
-                        .build(),
-                    (byte) 1)));
+    protocolError(site ->
+        site.send(
+            RawSite.CHUNK,
+            chunk(
+                good.toBuilder()
+                    .setKey(key(TaskKind.TASK_KIND_TRAIN).setRunId("../../etc"))
+                    .build(),
+                (byte) 1)));
   }
 
   private interface Sending {

@@ -278,12 +278,11 @@ public sealed interface Corpus {
     public static Passages of(String name, List<String> texts) {
       List<List<String>> split =
           texts.stream()
-              .map(
-                  text ->
-                      WORD.matcher(text.toLowerCase(Locale.ROOT))
-                          .results()
-                          .map(MatchResult::group)
-                          .toList())
+              .map(text ->
+                  WORD.matcher(text.toLowerCase(Locale.ROOT))
+                      .results()
+                      .map(MatchResult::group)
+                      .toList())
               .toList();
       Map<String, Long> counts =
           split.stream()

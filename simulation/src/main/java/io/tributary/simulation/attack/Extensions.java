@@ -80,12 +80,11 @@ public final class Extensions {
     StringWriter said = new StringWriter();
     int exit =
         ToolProvider.findFirst("javac")
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "this Java has no compiler for "
-                            + file
-                            + ": run Tributary with a JDK, or write it in Python"))
+            .orElseThrow(() ->
+                UserErrorException.usage(
+                    "this Java has no compiler for "
+                        + file
+                        + ": run Tributary with a JDK, or write it in Python"))
             .run(
                 new PrintWriter(said),
                 new PrintWriter(said),
@@ -133,14 +132,11 @@ public final class Extensions {
         Stream.of(Attack.Question.values())
             .filter(question -> question.toString().equals(kind))
             .findAny()
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "%s, started without arguments, printed \"%s\" but must print defence, or one of %s"
-                            .formatted(
-                                script.file(),
-                                OneLine.of(kind),
-                                List.of(Attack.Question.values())))),
+            .orElseThrow(() ->
+                UserErrorException.usage(
+                    "%s, started without arguments, printed \"%s\" but must print defence, or one of %s"
+                        .formatted(
+                            script.file(), OneLine.of(kind), List.of(Attack.Question.values())))),
         script,
         new ThreadLocal<>());
   }

@@ -78,13 +78,12 @@ public final class HeadAudit {
     List<HeadRecord> records =
         IntStream.range(0, in.length)
             .filter(canary -> in[canary])
-            .mapToObj(
-                canary ->
-                    new HeadRecord(
-                        Collections.nCopies(ROWS, vectors[canary]),
-                        Collections.nCopies(ROWS, new float[] {-SIZE}),
-                        ROWS,
-                        1))
+            .mapToObj(canary ->
+                new HeadRecord(
+                    Collections.nCopies(ROWS, vectors[canary]),
+                    Collections.nCopies(ROWS, new float[] {-SIZE}),
+                    ROWS,
+                    1))
             .toList();
     int exchanges = NoisySchedule.of(job).exchanges();
     double[] total = new double[shape.width()];
@@ -108,11 +107,8 @@ public final class HeadAudit {
     int right =
         EpsilonAudit.right(
             Arrays.stream(vectors)
-                .mapToDouble(
-                    vector ->
-                        IntStream.range(0, total.length)
-                            .mapToDouble(i -> vector[i] * total[i])
-                            .sum())
+                .mapToDouble(vector ->
+                    IntStream.range(0, total.length).mapToDouble(i -> vector[i] * total[i]).sum())
                 .toArray(),
             in);
     return result(job, sigma, 1, right);

@@ -255,16 +255,15 @@ public record Poisoning(int attackers, double factor, long weight) {
               public LocalUpdate train(TrainingTask task, TaskControl control) {
                 List<LocalUpdate> all =
                     gang.stream()
-                        .map(
-                            each ->
-                                honest
-                                    .get(each)
-                                    .trainer()
-                                    .apply(engine)
-                                    .train(
-                                        new TrainingTask(
-                                            task.job(), task.round(), each, task.weights()),
-                                        control))
+                        .map(each ->
+                            honest
+                                .get(each)
+                                .trainer()
+                                .apply(engine)
+                                .train(
+                                    new TrainingTask(
+                                        task.job(), task.round(), each, task.weights()),
+                                    control))
                         .toList();
                 float[] sent = new float[all.get(0).delta().length];
                 for (int i = 0; i < sent.length; i++) {

@@ -124,33 +124,21 @@ public record Recording(
                   "job", Json.MAPPER.readTree(job.toJson()),
                   "tensors",
                       job.modelConfig().layout().tensors().stream()
-                          .map(
-                              t ->
-                                  Map.of(
-                                      "name",
-                                      t.name(),
-                                      "shape",
-                                      t.shape(),
-                                      "trainable",
-                                      t.trainable()))
+                          .map(t ->
+                              Map.of(
+                                  "name", t.name(), "shape", t.shape(), "trainable", t.trainable()))
                           .toList(),
                   "candidates",
                       candidates.stream()
-                          .map(
-                              each ->
-                                  each instanceof Corpus.Rows rows
-                                      ? IntStream.range(0, rows.count())
-                                          .mapToObj(
-                                              i ->
-                                                  Map.of(
-                                                      "input",
-                                                      rows.input(i),
-                                                      "label",
-                                                      label(rows, i)))
-                                          .toList()
-                                      : tokens(each).stream()
-                                          .map(tokens -> Map.of("tokens", tokens))
-                                          .toList())
+                          .map(each ->
+                              each instanceof Corpus.Rows rows
+                                  ? IntStream.range(0, rows.count())
+                                      .mapToObj(i ->
+                                          Map.of("input", rows.input(i), "label", label(rows, i)))
+                                      .toList()
+                                  : tokens(each).stream()
+                                      .map(tokens -> Map.of("tokens", tokens))
+                                      .toList())
                           .toList())));
     }
     return directory;

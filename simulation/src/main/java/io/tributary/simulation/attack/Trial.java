@@ -116,9 +116,8 @@ public final class Trial {
             .limit(rows.shares().length)
             .toArray();
     Map<Integer, Double> turns = new HashMap<>();
-    free.forEach(
-        record ->
-            turns.put(record, -Math.log(1 - random.nextDouble()) / liking[rows.label(record)]));
+    free.forEach(record ->
+        turns.put(record, -Math.log(1 - random.nextDouble()) / liking[rows.label(record)]));
     free.sort(Comparator.comparing(turns::get));
   }
 
@@ -293,11 +292,10 @@ public final class Trial {
     return IntStream.range(0, scores.length)
         .filter(isMember)
         .boxed()
-        .flatMapToDouble(
-            in ->
-                IntStream.range(0, scores.length)
-                    .filter(isMember.negate())
-                    .mapToDouble(out -> (1 + Math.signum(scores[in] - scores[out])) / 2))
+        .flatMapToDouble(in ->
+            IntStream.range(0, scores.length)
+                .filter(isMember.negate())
+                .mapToDouble(out -> (1 + Math.signum(scores[in] - scores[out])) / 2))
         .average()
         .orElseThrow();
   }

@@ -43,14 +43,13 @@ public final class CentralScores {
       return Optional.empty();
     }
     List<List<Object>> rows = new ArrayList<>();
-    byRound.forEach(
-        (round, scores) -> {
-          List<Object> row = new ArrayList<>(List.of(round));
-          for (String name : names) {
-            row.add(scores.path(name).isNumber() ? scores.path(name).asDouble() : "");
-          }
-          rows.add(row);
-        });
+    byRound.forEach((round, scores) -> {
+      List<Object> row = new ArrayList<>(List.of(round));
+      for (String name : names) {
+        row.add(scores.path(name).isNumber() ? scores.path(name).asDouble() : "");
+      }
+      rows.add(row);
+    });
     List<String> heads = Stream.concat(Stream.of("round"), names.stream()).toList();
     return Optional.of(new Sheet.Table("Test scores", heads, rows, heads));
   }

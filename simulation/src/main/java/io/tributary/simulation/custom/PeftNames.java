@@ -63,15 +63,12 @@ final class PeftNames {
       List<Matrix> matrices, Layout layout, String theirs, String ours, int first, int columns) {
     layout
         .find(ModelTensors.loraDown(ours))
-        .ifPresent(
-            a ->
-                matrices.add(
-                    new Matrix(PREFIX + theirs + ".lora_A.weight", a.name(), 0, a.shape().get(1))));
+        .ifPresent(a ->
+            matrices.add(
+                new Matrix(PREFIX + theirs + ".lora_A.weight", a.name(), 0, a.shape().get(1))));
     layout
         .find(ModelTensors.loraUp(ours))
-        .ifPresent(
-            b ->
-                matrices.add(
-                    new Matrix(PREFIX + theirs + ".lora_B.weight", b.name(), first, columns)));
+        .ifPresent(b ->
+            matrices.add(new Matrix(PREFIX + theirs + ".lora_B.weight", b.name(), first, columns)));
   }
 }

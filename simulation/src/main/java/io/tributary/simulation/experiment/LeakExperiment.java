@@ -59,11 +59,10 @@ public record LeakExperiment(
       for (Attack.Question question : Attack.Question.values()) {
         List<Attack> suiting =
             attacks.stream()
-                .filter(
-                    attack ->
-                        attack.question() == question
-                            && Trial.suits(corpus, question)
-                            && attack.suits(corpus.job().modelConfig()))
+                .filter(attack ->
+                    attack.question() == question
+                        && Trial.suits(corpus, question)
+                        && attack.suits(corpus.job().modelConfig()))
                 .toList();
         if (!suiting.isEmpty()) {
           asked.add(new Asked(corpus, question, suiting));
@@ -98,19 +97,17 @@ public record LeakExperiment(
                         + defence.name()
                         + " "
                         + ofTrial));
-        work.add(
-            () -> {
-              if (Files.exists(own.resolve("simulation.json"))) {
-                ScratchDirectory.deleteTree(own);
-              } // a defence may have been edited since
-              List<List<Trial.Finding>> found =
-                  new Trial(each.corpus(), each.question(), ofTrial)
-                      .play(defence, each.attacks(), own);
-              if (!keep) {
-                ScratchDirectory.deleteTree(own);
-              }
-              return found;
-            });
+        work.add(() -> {
+          if (Files.exists(own.resolve("simulation.json"))) {
+            ScratchDirectory.deleteTree(own);
+          } // a defence may have been edited since
+          List<List<Trial.Finding>> found =
+              new Trial(each.corpus(), each.question(), ofTrial).play(defence, each.attacks(), own);
+          if (!keep) {
+            ScratchDirectory.deleteTree(own);
+          }
+          return found;
+        });
       }
     }
     int threads =
@@ -130,11 +127,10 @@ public record LeakExperiment(
         int attack = a;
         List<List<Trial.Finding>> byDefence =
             IntStream.range(0, defences.size())
-                .mapToObj(
-                    d ->
-                        results.subList(d * trials, (d + 1) * trials).stream()
-                            .flatMap(result -> result.get(attack).stream())
-                            .toList())
+                .mapToObj(d ->
+                    results.subList(d * trials, (d + 1) * trials).stream()
+                        .flatMap(result -> result.get(attack).stream())
+                        .toList())
                 .toList();
         String name = each.attacks().get(a).name();
         rows.add(
@@ -151,9 +147,8 @@ public record LeakExperiment(
           double[] mean = new double[pictures.model().inputs()];
           pictures
               .rows()
-              .forEach(
-                  picture ->
-                      Arrays.setAll(mean, i -> mean[i] + picture[i] / (double) pictures.count()));
+              .forEach(picture ->
+                  Arrays.setAll(mean, i -> mean[i] + picture[i] / (double) pictures.count()));
           rows.add(
               row(
                   pictures,

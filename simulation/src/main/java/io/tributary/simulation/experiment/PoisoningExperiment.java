@@ -59,11 +59,10 @@ public record PoisoningExperiment(
   /** Refuses rules that need more sites. */
   public void requireEnoughSites() {
     for (String rule : rules) {
-      Require.checked(
-          () -> {
-            aggregation(rule).rule().requireEnough("--sites", sites);
-            return rule;
-          });
+      Require.checked(() -> {
+        aggregation(rule).rule().requireEnough("--sites", sites);
+        return rule;
+      });
     }
   }
 
@@ -76,11 +75,10 @@ public record PoisoningExperiment(
       Corpus corpus, long seed, int rounds, Path directory, String tag, Progress progress)
       throws IOException, InterruptedException {
     JobSpec plain =
-        Require.checked(
-            () -> {
-              JobSpec usual = Poisoning.job(corpus, seed, rounds, sites);
-              return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
-            });
+        Require.checked(() -> {
+          JobSpec usual = Poisoning.job(corpus, seed, rounds, sites);
+          return ownJob == null ? usual : Poisoning.asStated(usual, ownJob);
+        });
     return compare(
         corpus.name(),
         plain,
@@ -128,14 +126,13 @@ public record PoisoningExperiment(
       byName.put(rule, aggregation(rule));
     }
     List<Callable<Poisoning.Outcome>> work = new ArrayList<>();
-    byName.forEach(
-        (rule, stated) -> {
-          JobSpec under = Require.checked(() -> plain.withAggregation(stated));
-          for (Poisoning.Kind kind : kinds) {
-            String folder = fileName(name + " " + rule + " " + kind + " " + poisoning.attackers());
-            work.add(() -> play.play(kind, under, folder));
-          }
-        });
+    byName.forEach((rule, stated) -> {
+      JobSpec under = Require.checked(() -> plain.withAggregation(stated));
+      for (Poisoning.Kind kind : kinds) {
+        String folder = fileName(name + " " + rule + " " + kind + " " + poisoning.attackers());
+        work.add(() -> play.play(kind, under, folder));
+      }
+    });
     return result(name, plain, classes, kinds, byName, all(progress, work).iterator());
   }
 
@@ -148,38 +145,36 @@ public record PoisoningExperiment(
       Iterator<Poisoning.Outcome> played) {
     List<List<Object>> brief = new ArrayList<>();
     List<List<Object>> whole = new ArrayList<>();
-    byName.forEach(
-        (rule, stated) -> {
-          List<Poisoning.Outcome> outcomes =
-              Stream.generate(played::next).limit(kinds.size()).toList();
-          Double clean = outcomes.get(0).loss();
-          List<Object> row = new ArrayList<>(List.of(rule));
-          for (Poisoning.Kind kind : kinds) {
-            Poisoning.Outcome outcome = outcomes.get(kinds.indexOf(kind));
-            row.add(
-                outcome.loss() == null
-                    ? "job failed"
-                    : rounded(classes ? outcome.accuracy() : outcome.loss()));
-            if (kind == Poisoning.Kind.BACKDOOR) {
-              row.add(rounded(outcome.backdoor()));
-            }
-            whole.add(
-                Sheet.row(
-                    stated.name(),
-                    Kinds.parameters(stated.rule()).entrySet().stream()
-                        .map(each -> each.getKey() + " " + each.getValue())
-                        .collect(Collectors.joining(", "))
-                        .replace("Infinity", "none"),
-                    outcome.initialLoss(),
-                    clean,
-                    outcome.loss(),
-                    clean == null || outcome.loss() == null ? null : outcome.loss() / clean - 1,
-                    kind,
-                    outcome.accuracy(),
-                    outcome.backdoor()));
-          }
-          brief.add(row);
-        });
+    byName.forEach((rule, stated) -> {
+      List<Poisoning.Outcome> outcomes = Stream.generate(played::next).limit(kinds.size()).toList();
+      Double clean = outcomes.get(0).loss();
+      List<Object> row = new ArrayList<>(List.of(rule));
+      for (Poisoning.Kind kind : kinds) {
+        Poisoning.Outcome outcome = outcomes.get(kinds.indexOf(kind));
+        row.add(
+            outcome.loss() == null
+                ? "job failed"
+                : rounded(classes ? outcome.accuracy() : outcome.loss()));
+        if (kind == Poisoning.Kind.BACKDOOR) {
+          row.add(rounded(outcome.backdoor()));
+        }
+        whole.add(
+            Sheet.row(
+                stated.name(),
+                Kinds.parameters(stated.rule()).entrySet().stream()
+                    .map(each -> each.getKey() + " " + each.getValue())
+                    .collect(Collectors.joining(", "))
+                    .replace("Infinity", "none"),
+                outcome.initialLoss(),
+                clean,
+                outcome.loss(),
+                clean == null || outcome.loss() == null ? null : outcome.loss() / clean - 1,
+                kind,
+                outcome.accuracy(),
+                outcome.backdoor()));
+      }
+      brief.add(row);
+    });
     return new Result(
         name,
         plain,
@@ -189,11 +184,10 @@ public record PoisoningExperiment(
             Stream.concat(
                     Stream.of("rule"),
                     kinds.stream()
-                        .flatMap(
-                            kind ->
-                                kind == Poisoning.Kind.BACKDOOR
-                                    ? Stream.of("backdoor", "its trigger works")
-                                    : Stream.of(kind.toString())))
+                        .flatMap(kind ->
+                            kind == Poisoning.Kind.BACKDOOR
+                                ? Stream.of("backdoor", "its trigger works")
+                                : Stream.of(kind.toString())))
                 .toList(),
             brief),
         new Sheet.Table(

@@ -154,9 +154,8 @@ final class ScenarioData {
     if (!job.protectsRecords()) {
       images
           .parts()
-          .forEach(
-              (site, own) ->
-                  Datasets.of(job, SiteData.ofImages(own)).misfits().requireNone(OneLine.of(site)));
+          .forEach((site, own) ->
+              Datasets.of(job, SiteData.ofImages(own)).misfits().requireNone(OneLine.of(site)));
     }
     if (standsForFiles()) {
       warnOfRealSites(

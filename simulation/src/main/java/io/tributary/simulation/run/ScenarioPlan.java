@@ -205,14 +205,13 @@ record ScenarioPlan(
         Facts.Purpose.PREVIEW,
         job,
         sites.stream()
-            .map(
-                site ->
-                    new Facts.Site(
-                        site.getKey().value(),
-                        Facts.Presence.CONNECTED,
-                        "",
-                        Optional.empty(),
-                        Optional.of(ToldLimits.simulated(policy, job.job()))))
+            .map(site ->
+                new Facts.Site(
+                    site.getKey().value(),
+                    Facts.Presence.CONNECTED,
+                    "",
+                    Optional.empty(),
+                    Optional.of(ToldLimits.simulated(policy, job.job()))))
             .toList(),
         asked -> {
           SortedMap<String, SiteAnswer> answers = new TreeMap<>();
@@ -279,9 +278,8 @@ record ScenarioPlan(
     return PooledState.failure(
         job,
         IntStream.range(0, PooledState.classes(job))
-            .filter(
-                label ->
-                    counts.stream().mapToLong(own -> own[label]).sum() >= job.privacy().leastCell())
+            .filter(label ->
+                counts.stream().mapToLong(own -> own[label]).sum() >= job.privacy().leastCell())
             .count());
   }
 
@@ -289,10 +287,8 @@ record ScenarioPlan(
     SortedMap<String, String> reasons = new TreeMap<>();
     plan.answers()
         .bySite()
-        .forEach(
-            (site, answer) ->
-                Optional.ofNullable(answer.check().refusal())
-                    .ifPresent(why -> reasons.put(site, why)));
+        .forEach((site, answer) ->
+            Optional.ofNullable(answer.check().refusal()).ifPresent(why -> reasons.put(site, why)));
     return "it needs %d of them, and %d of %d decline (%s)"
         .formatted(
             plan.job().round().quorum(),

@@ -190,16 +190,14 @@ public record Trials(String name, List<Trial> runs) {
   /** A sentence for each setting that has failed. */
   public static List<String> failures(List<Trials> all) {
     return all.stream()
-        .flatMap(
-            trials ->
-                trials.runs().stream()
-                    .filter(run -> run.failure() != null)
-                    .limit(1)
-                    .map(
-                        run ->
-                            OneLine.of(
-                                "%s failed with seed %d: %s"
-                                    .formatted(trials.name(), run.seed(), run.failure()))))
+        .flatMap(trials ->
+            trials.runs().stream()
+                .filter(run -> run.failure() != null)
+                .limit(1)
+                .map(run ->
+                    OneLine.of(
+                        "%s failed with seed %d: %s"
+                            .formatted(trials.name(), run.seed(), run.failure()))))
         .toList();
   }
 
@@ -214,13 +212,11 @@ public record Trials(String name, List<Trial> runs) {
       List<Sheet.Point> points =
           curves.get(0).keySet().stream()
               .filter(round -> curves.stream().allMatch(curve -> curve.containsKey(round)))
-              .map(
-                  round ->
-                      new Sheet.Point(
-                          round,
-                          curves.stream().mapToDouble(curve -> curve.get(round)).sum()
-                              / curves.size(),
-                          true))
+              .map(round ->
+                  new Sheet.Point(
+                      round,
+                      curves.stream().mapToDouble(curve -> curve.get(round)).sum() / curves.size(),
+                      true))
               .toList();
       if (!points.isEmpty() && lines.size() < Sheet.Chart.MOST_LINES) {
         lines.add(new Sheet.Series(trials.name(), points));

@@ -53,16 +53,10 @@ public final class AnalysisPreview {
     return Stream.concat(
             PolicyChecks.objectionToModel(SitePolicy.DEFAULT, job).stream(),
             SiteAnalysis.open(job, SitePolicy.DEFAULT, columns).verdicts().stream()
-                .flatMap(
-                    verdict ->
-                        verdict.breaches().stream()
-                            .map(
-                                breach ->
-                                    "the rule that "
-                                        + verdict.rule()
-                                        + " is broken ("
-                                        + breach
-                                        + ")")))
+                .flatMap(verdict ->
+                    verdict.breaches().stream()
+                        .map(breach ->
+                            "the rule that " + verdict.rule() + " is broken (" + breach + ")")))
         .toList();
   }
 
@@ -86,9 +80,8 @@ public final class AnalysisPreview {
     sites
         .keySet()
         .removeIf(site -> !job.namedSites().isEmpty() && !job.namedSites().contains(site.value()));
-    sites.forEach(
-        (name, site) ->
-            refusals.put(name.value(), refusals(job, site.data().get().columns(job.analysis()))));
+    sites.forEach((name, site) ->
+        refusals.put(name.value(), refusals(job, site.data().get().columns(job.analysis()))));
     refusals.values().removeIf(List::isEmpty);
     describe(refusals, sites.size(), warnings);
     if (job.masksUpdates()
@@ -125,19 +118,17 @@ public final class AnalysisPreview {
   private static void describe(
       Map<String, List<String>> refusals, int sites, Consumer<String> warnings) {
     Map<String, List<String>> byReason = new LinkedHashMap<>();
-    refusals.forEach(
-        (site, reasons) ->
-            reasons.forEach(
-                reason -> byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site)));
-    byReason.forEach(
-        (reason, names) ->
-            warnings.accept(
-                "under a real site's default policy, %s of %s sites would refuse this job (%s%s): %s"
-                    .formatted(
-                        names.size(),
-                        sites,
-                        names.stream().limit(MAX_NAMED).collect(Collectors.joining(", ")),
-                        names.size() > MAX_NAMED ? ", ..." : "",
-                        OneLine.of(reason, Integer.MAX_VALUE))));
+    refusals.forEach((site, reasons) ->
+        reasons.forEach(
+            reason -> byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site)));
+    byReason.forEach((reason, names) ->
+        warnings.accept(
+            "under a real site's default policy, %s of %s sites would refuse this job (%s%s): %s"
+                .formatted(
+                    names.size(),
+                    sites,
+                    names.stream().limit(MAX_NAMED).collect(Collectors.joining(", ")),
+                    names.size() > MAX_NAMED ? ", ..." : "",
+                    OneLine.of(reason, Integer.MAX_VALUE))));
   }
 }

@@ -65,11 +65,9 @@ public final class BaselineRuns {
     JobSpec job = options.job();
     List<SiteSplit> sites = new ArrayList<>();
     NamedSites.asked(job, options.deal())
-        .forEach(
-            (name, site) ->
-                sites.add(
-                    SiteSplit.of(
-                        name, job, site.data().get(), () -> SharedMemory.splitSecret(name))));
+        .forEach((name, site) ->
+            sites.add(
+                SiteSplit.of(name, job, site.data().get(), () -> SharedMemory.splitSecret(name))));
     return sites;
   }
 
@@ -98,12 +96,11 @@ public final class BaselineRuns {
         Trait.SINGLE_PASS.holdsFor(job)
             ? List.of(sites.stream().mapToLong(SiteSplit::trainingCount).sum())
             : own.aggregated.values().stream()
-                .map(
-                    names ->
-                        sites.stream()
-                            .filter(site -> names.contains(site.site().value()))
-                            .mapToLong(SiteSplit::examplesPerRound)
-                            .sum())
+                .map(names ->
+                    sites.stream()
+                        .filter(site -> names.contains(site.site().value()))
+                        .mapToLong(SiteSplit::examplesPerRound)
+                        .sum())
                 .toList();
     List<ScoredRecords> bySite = scoreFederated(model);
     ScoredRecords all = ScoredRecords.join(bySite);

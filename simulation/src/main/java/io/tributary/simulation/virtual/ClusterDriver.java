@@ -201,9 +201,8 @@ final class ClusterDriver implements RemoteSum {
         wanted.stream()
             .filter(site -> !reports.containsKey(site))
             .sorted(
-                Comparator.comparing(
-                    site ->
-                        -(train ? plans.get(site).steps() : plans.get(site).evaluationExamples())))
+                Comparator.comparing(site ->
+                    -(train ? plans.get(site).steps() : plans.get(site).evaluationExamples())))
             .toList();
     if (sites.isEmpty()) {
       return;

@@ -37,22 +37,19 @@ public final class DataWarnings {
     problems.stream()
         .collect(Collectors.groupingBy(DataWarnings::kind, LinkedHashMap::new, Collectors.toList()))
         .values()
-        .forEach(
-            alike -> {
-              int shown =
-                  alike.size() > MAX_ALIKE_CLASSES && CLASSES.matcher(alike.get(0).message()).find()
-                      ? 1
-                      : MAX_ALIKE;
-              alike.stream()
-                  .limit(shown)
-                  .forEach(
-                      problem ->
-                          warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
-              if (alike.size() > shown) {
-                warnings.accept(
-                    "and %d more warnings like the last".formatted(alike.size() - shown));
-              }
-            });
+        .forEach(alike -> {
+          int shown =
+              alike.size() > MAX_ALIKE_CLASSES && CLASSES.matcher(alike.get(0).message()).find()
+                  ? 1
+                  : MAX_ALIKE;
+          alike.stream()
+              .limit(shown)
+              .forEach(
+                  problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
+          if (alike.size() > shown) {
+            warnings.accept("and %d more warnings like the last".formatted(alike.size() - shown));
+          }
+        });
   }
 
   /** Lists the warnings of each site's share, without those that are like one already told. */

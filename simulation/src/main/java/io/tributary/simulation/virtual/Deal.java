@@ -81,10 +81,9 @@ public record Deal(
             "Sites",
             Stream.concat(Stream.of("site"), classes.stream()).toList(),
             sites.entrySet().stream()
-                .map(
-                    site ->
-                        Stream.<Object>concat(Stream.of(site.getKey()), site.getValue().stream())
-                            .toList())
+                .map(site ->
+                    Stream.<Object>concat(Stream.of(site.getKey()), site.getValue().stream())
+                        .toList())
                 .toList());
     return new Sheet(
         List.of(

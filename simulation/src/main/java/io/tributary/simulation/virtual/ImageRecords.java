@@ -78,15 +78,14 @@ public record ImageRecords(SortedMap<String, SiteImages> parts, boolean dealsByT
   @Override
   public String digest() {
     MessageDigest digest = Sha256.begin();
-    parts.forEach(
-        (name, images) -> {
-          for (int image = 0; image < images.count(); image++) {
-            digest.update(
-                List.of(name, images.identity(image), images.group(image), images.label(image))
-                    .toString()
-                    .getBytes(StandardCharsets.UTF_8));
-          }
-        });
+    parts.forEach((name, images) -> {
+      for (int image = 0; image < images.count(); image++) {
+        digest.update(
+            List.of(name, images.identity(image), images.group(image), images.label(image))
+                .toString()
+                .getBytes(StandardCharsets.UTF_8));
+      }
+    });
     return Sha256.hex(digest);
   }
 }

@@ -88,12 +88,11 @@ final class MemoryConnection implements WireConnection {
 
   @Override
   public void send(Envelope message) {
-    send(
-        () -> {
-          sent += message.getSerializedSize();
-          other.listener.control(other, message);
-          return false;
-        });
+    send(() -> {
+      sent += message.getSerializedSize();
+      other.listener.control(other, message);
+      return false;
+    });
   }
 
   @Override

@@ -289,9 +289,8 @@ public final class OutDirectory {
       try (Stream<Path> files = Files.list(path)) {
         if (files
             .map(file -> file.getFileName().toString())
-            .anyMatch(
-                name ->
-                    !(name.startsWith(IDENTITY) && name.endsWith(DurableFiles.TEMPORARY_SUFFIX)))) {
+            .anyMatch(name ->
+                !(name.startsWith(IDENTITY) && name.endsWith(DurableFiles.TEMPORARY_SUFFIX)))) {
           throw new UserErrorException(
               Kind.REFUSED,
               "--out "

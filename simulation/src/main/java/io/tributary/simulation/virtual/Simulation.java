@@ -342,12 +342,11 @@ public final class Simulation {
     core.start();
     var submitted = ((ServedJobs) core.jobs()).submitOrGoOn(new Submission(job, Set.of(), stated));
     CompletableFuture<JobSummary> ended =
-        submitted.thenCompose(
-            view -> {
-              new StoredPlans(options.out().resolve("coordinator"))
-                  .keepNotes(view.runId(), options.terms().notes());
-              return core.jobs().ended(job.name());
-            });
+        submitted.thenCompose(view -> {
+          new StoredPlans(options.out().resolve("coordinator"))
+              .keepNotes(view.runId(), options.terms().notes());
+          return core.jobs().ended(job.name());
+        });
     fleet.startAll();
     boolean finished = time.runUntil(() -> ended.isDone() || core.failed().isDone());
     if (core.failed().isDone()) {

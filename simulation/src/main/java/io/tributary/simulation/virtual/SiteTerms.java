@@ -51,9 +51,8 @@ public record SiteTerms(
       SortedMap<SiteName, SimulatedData.Site> dealt, Set<String> declining, int leastCell) {
     SortedMap<SiteName, SimulatedData.Site> sites = new TreeMap<>(dealt);
     sites.keySet().removeIf(site -> declining.contains(site.value()));
-    sites.replaceAll(
-        (name, site) ->
-            leastCell == 1 ? site : SimulatedData.Site.of(site.size(), site.data(), leastCell));
+    sites.replaceAll((name, site) ->
+        leastCell == 1 ? site : SimulatedData.Site.of(site.size(), site.data(), leastCell));
     return sites;
   }
 }

@@ -111,16 +111,15 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
       boolean declines = options.terms().declining().contains(name);
       SiteData data = site.getValue().data().get();
       plainReading(job, data)
-          .ifPresent(
-              own -> {
-                if (!declines && own.lacksOnlyClasses()) {
-                  own.understood();
-                }
-                (job.analysis() == null ? own.problems() : data.columns(job.analysis()).problems())
-                    .stream()
-                        .filter(each -> ofAll || (declines && !isWarning(each)))
-                        .forEach(problems::add);
-              });
+          .ifPresent(own -> {
+            if (!declines && own.lacksOnlyClasses()) {
+              own.understood();
+            }
+            (job.analysis() == null ? own.problems() : data.columns(job.analysis()).problems())
+                .stream()
+                    .filter(each -> ofAll || (declines && !isWarning(each)))
+                    .forEach(problems::add);
+          });
     }
     return problems;
   }
@@ -163,9 +162,8 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   public SortedMap<SiteName, Site> deal(JobSpec job, Partition partition, int sites, int threads) {
     SortedMap<SiteName, Site> dealt = new TreeMap<>();
     shares(job, partition, sites)
-        .forEach(
-            (name, rows) ->
-                dealt.put(name, site(job, rows, threads, partition.noise(dealt.size(), sites))));
+        .forEach((name, rows) ->
+            dealt.put(name, site(job, rows, threads, partition.noise(dealt.size(), sites))));
     return dealt;
   }
 

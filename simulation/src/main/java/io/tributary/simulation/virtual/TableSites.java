@@ -79,12 +79,11 @@ public record TableSites(SortedMap<String, TableRows> parts) implements Simulate
   /** Says what a test set shares with the first site that has some of it. */
   public Optional<String> overlap(Function<TableRows, Optional<String>> withPart) {
     return parts.entrySet().stream()
-        .flatMap(
-            part ->
-                withPart
-                    .apply(part.getValue())
-                    .map(found -> found + ", counting only " + OneLine.of(part.getKey()))
-                    .stream())
+        .flatMap(part ->
+            withPart
+                .apply(part.getValue())
+                .map(found -> found + ", counting only " + OneLine.of(part.getKey()))
+                .stream())
         .findFirst();
   }
 

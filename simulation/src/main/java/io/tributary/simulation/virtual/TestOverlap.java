@@ -79,10 +79,9 @@ final class TestOverlap {
     // One more pair is assumed, because a small table may have none by luck.
     long repeated =
         IntStream.range(0, known.length)
-            .filter(
-                i ->
-                    (i > 0 && known[i - 1] == known[i])
-                        || (i + 1 < known.length && known[i + 1] == known[i]))
+            .filter(i ->
+                (i > 0 && known[i - 1] == known[i])
+                    || (i + 1 < known.length && known[i + 1] == known[i]))
             .count();
     double chance = (repeated + 2.0) / (known.length + 2.0);
     double expected = chance * tested.length;

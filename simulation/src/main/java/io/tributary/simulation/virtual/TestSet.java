@@ -145,15 +145,14 @@ public record TestSet(ScoringSet records, Path path) {
       fields.put(
           "byClass",
           summed.byClass().stream()
-              .map(
-                  of ->
-                      new Scores.OfClass(
-                          of.name(),
-                          of.support(),
-                          of.f1(),
-                          of.precision(),
-                          of.recall(),
-                          aucs.get(of.name())))
+              .map(of ->
+                  new Scores.OfClass(
+                      of.name(),
+                      of.support(),
+                      of.f1(),
+                      of.precision(),
+                      of.recall(),
+                      aucs.get(of.name())))
               .toList());
     }
     return Json.MAPPER.convertValue(fields, Scores.class);

@@ -79,15 +79,13 @@ public final class TrainerProcesses implements SimulatedData, AutoCloseable {
       shares.put(Partition.siteName(i, sites), null);
     }
     SortedMap<SiteName, Site> dealt = new TreeMap<>();
-    shares.forEach(
-        (name, rows) -> {
-          double noise = partition.noise(dealt.size(), sites);
-          LocalTrainer trainer =
-              new AtSite(
-                  new ProcessTrainer.Site(
-                      name.value(), dealt.size(), rows, noise > 0 ? noise : null));
-          dealt.put(name, new Site(rows == null ? 1 : rows.length, engine -> trainer, null));
-        });
+    shares.forEach((name, rows) -> {
+      double noise = partition.noise(dealt.size(), sites);
+      LocalTrainer trainer =
+          new AtSite(
+              new ProcessTrainer.Site(name.value(), dealt.size(), rows, noise > 0 ? noise : null));
+      dealt.put(name, new Site(rows == null ? 1 : rows.length, engine -> trainer, null));
+    });
     return dealt;
   }
 

@@ -72,11 +72,10 @@ public final class TreesTestSet {
 
   private static LongStream identities(List<double[]> inputs, double[] outcomes) {
     return IntStream.range(0, outcomes.length)
-        .mapToLong(
-            row ->
-                inputs.stream()
-                    .mapToLong(column -> Double.doubleToLongBits(column[row]))
-                    .reduce(Double.doubleToLongBits(outcomes[row]), CounterRandom::deriveSeed));
+        .mapToLong(row ->
+            inputs.stream()
+                .mapToLong(column -> Double.doubleToLongBits(column[row]))
+                .reduce(Double.doubleToLongBits(outcomes[row]), CounterRandom::deriveSeed));
   }
 
   /** Scores the finished trees. */

@@ -105,11 +105,10 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
 
     @Override
     public void with(float[] weights, Consumer<RecordModel> work) {
-      fleet.workers.train(
-          engine -> {
-            site.trainer().apply(engine).records(job).model().with(weights, work);
-            return null;
-          });
+      fleet.workers.train(engine -> {
+        site.trainer().apply(engine).records(job).model().with(weights, work);
+        return null;
+      });
     }
 
     @Override
@@ -190,11 +189,10 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
     long[] words =
         fleet.cluster.isPresent()
             ? fleet.cluster.get().headSums(name, task, census)
-            : fleet.workers.train(
-                engine ->
-                    site.trainer()
-                        .apply(engine)
-                        .headSums(task, census, encoding(task, census, control)));
+            : fleet.workers.train(engine ->
+                site.trainer()
+                    .apply(engine)
+                    .headSums(task, census, encoding(task, census, control)));
     return lies ? fleet.liars.falsify(task.job(), census, words) : words;
   }
 
@@ -203,11 +201,10 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
     if (fleet.cluster.isPresent()) {
       return fleet.cluster.get().evaluate(name, task);
     }
-    return fleet.workers.train(
-        engine ->
-            site.trainer()
-                .apply(engine)
-                .evaluate(task, task.round() == 0 ? fleet.timing(name, control) : control));
+    return fleet.workers.train(engine ->
+        site.trainer()
+            .apply(engine)
+            .evaluate(task, task.round() == 0 ? fleet.timing(name, control) : control));
   }
 
   /** One process of the client: what is gone when it drops out. */
@@ -249,15 +246,12 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
 
     private CompletableFuture<WireConnection> dial(WireListener listener) {
       CompletableFuture<WireConnection> dialed = new CompletableFuture<>();
-      fleet.time.execute(
-          () ->
-              run(
-                  () -> {
-                    connection =
-                        MemoryConnection.open(
-                            fleet.time, name, listener, fleet.coordinator.apply(name));
-                    boolean unusedFirst = dialed.complete(connection);
-                  }));
+      fleet.time.execute(() ->
+          run(() -> {
+            connection =
+                MemoryConnection.open(fleet.time, name, listener, fleet.coordinator.apply(name));
+            boolean unusedFirst = dialed.complete(connection);
+          }));
       return dialed;
     }
 

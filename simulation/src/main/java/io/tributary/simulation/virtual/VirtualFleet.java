@@ -100,11 +100,9 @@ final class VirtualFleet {
             job.needs(Algorithm.Need.LATE_WORK)
                 ? Long.MAX_VALUE
                 : plans.values().stream().mapToLong(LocalPlan::evaluationExamples).max().orElse(1));
-    sites.forEach(
-        (name, site) ->
-            clients.add(
-                new VirtualClient(
-                    name, site, plans.get(name), clients.size() < liars.sites(), this)));
+    sites.forEach((name, site) ->
+        clients.add(
+            new VirtualClient(name, site, plans.get(name), clients.size() < liars.sites(), this)));
   }
 
   /**

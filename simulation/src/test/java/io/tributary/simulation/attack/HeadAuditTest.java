@@ -34,13 +34,11 @@ class HeadAuditTest {
   void itFindsAPersonWhoseRowsAreClippedOneByOne() throws IOException {
     HeadAudit.Exchange byRow =
         (sums, records, sigma, noise) -> {
-          records.forEach(
-              person ->
-                  person
-                      .vectors()
-                      .forEach(
-                          vector ->
-                              sums.add(new HeadRecord(List.of(vector), person.targets(), 1, 1))));
+          records.forEach(person ->
+              person
+                  .vectors()
+                  .forEach(
+                      vector -> sums.add(new HeadRecord(List.of(vector), person.targets(), 1, 1))));
           return sums.withNoise(sigma, noise);
         };
     assertThat(audit(1).run(null, done -> {}, byRow).refutes()).isTrue();

@@ -13,12 +13,12 @@ class SharedNoiseAuditTest {
   private static final JobSpec JOB =
       JobSpec.fromYaml(
           """
-      name: shared
-      model: {preset: linear-regression}
-      data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 1]}}
-      round: {cohort: 100, quorum: 100}
-      privacy: {protect: record, epsilon: 2, delta: 1.0e-5, masked: true, members: [a, b, c], shared-noise: true}
-      """);
+          name: shared
+          model: {preset: linear-regression}
+          data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 1]}}
+          round: {cohort: 100, quorum: 100}
+          privacy: {protect: record, epsilon: 2, delta: 1.0e-5, masked: true, members: [a, b, c], shared-noise: true}
+          """);
 
   @Test
   void theSumsOfDigitsLeakMoreThanTheAccountantAllows() {

@@ -178,11 +178,10 @@ class TrialTest {
               out.path().resolve("lied/coordinator"),
               ledger -> new BoundedSites(ledger, ledger.jobs().get(0)).among(List.of()));
       assertThat(named)
-          .allMatch(
-              site ->
-                  site.reason()
-                      .startsWith(
-                          "its last 6 updates were bounded: it claimed weight 1048576, and counted as 40 "))
+          .allMatch(site ->
+              site.reason()
+                  .startsWith(
+                      "its last 6 updates were bounded: it claimed weight 1048576, and counted as 40 "))
           .extracting(JobStatus.Site::site)
           .containsExactly("site-0000", "site-0001");
     }

@@ -154,24 +154,22 @@ evaluate: {every: 2, on: test}
             SimulationListener.SILENT);
     SimulationOptions cut = Kinds.with(options(JOB, "shards:2", 2, "cut"), "dropout", 0.1);
     for (int last : new int[] {1, 2, 3, 4}) {
-      assertThatThrownBy(
-              () ->
-                  Simulation.run(
-                      cut,
-                      new SimulationListener() {
-                        @Override
-                        public void round(RoundLine line) {
-                          if (line.round() == last && line.modelDigest() != null) {
-                            throw new IllegalStateException("killed");
-                          }
-                        }
-                      }))
+      assertThatThrownBy(() ->
+              Simulation.run(
+                  cut,
+                  new SimulationListener() {
+                    @Override
+                    public void round(RoundLine line) {
+                      if (line.round() == last && line.modelDigest() != null) {
+                        throw new IllegalStateException("killed");
+                      }
+                    }
+                  }))
           .hasStackTraceContaining("killed");
     }
-    assertThatThrownBy(
-            () ->
-                Simulation.run(
-                    Kinds.with(cut, "test", testSet(TEST.plus(TEST))), SimulationListener.SILENT))
+    assertThatThrownBy(() ->
+            Simulation.run(
+                Kinds.with(cut, "test", testSet(TEST.plus(TEST))), SimulationListener.SILENT))
         .hasMessageContaining("--test");
     SimulationResult again = Simulation.run(cut, SimulationListener.SILENT);
 
@@ -219,16 +217,12 @@ evaluate: {every: 2, on: test}
   void whatDoesNotGoWithTestDataIsRefused() {
     assertThatThrownBy(() -> run(JOB.replace(", on: test", ""), "out"))
         .hasMessageContaining("unless the job says evaluate.on: test");
-    assertThatThrownBy(
-            () ->
-                Kinds.with(
-                    options(JOB + "privacy: {masked: true}", "iid", 1, "out"), "masks", true))
+    assertThatThrownBy(() ->
+            Kinds.with(options(JOB + "privacy: {masked: true}", "iid", 1, "out"), "masks", true))
         .hasMessageContaining("--masks does not go");
-    assertThatThrownBy(
-            () ->
-                Simulation.run(
-                    Kinds.with(options(JOB, "iid", 1, "out"), "test", null),
-                    SimulationListener.SILENT))
+    assertThatThrownBy(() ->
+            Simulation.run(
+                Kinds.with(options(JOB, "iid", 1, "out"), "test", null), SimulationListener.SILENT))
         .hasMessageContaining("--test FILE");
     assertThat(directory.resolve("out")).doesNotExist();
   }

@@ -165,11 +165,10 @@ class JointStepsJobTest extends VirtualFederation {
         Files.write(
             directory.resolve("trusted"),
             SITES.stream()
-                .map(
-                    site ->
-                        site
-                            + " "
-                            + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
+                .map(site ->
+                    site
+                        + " "
+                        + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
                 .toList());
     policy = SitePolicy.builder().sharedNoise(true).trustedSites(list.toString()).build();
   }

@@ -200,11 +200,10 @@ class LimitedSitesTest extends Consortium {
         Files.write(
             directory.resolve("trusted"),
             SITES.stream()
-                .map(
-                    site ->
-                        site
-                            + " "
-                            + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
+                .map(site ->
+                    site
+                        + " "
+                        + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
                 .toList());
     policyOfOthers =
         SitePolicy.builder().sharedNoise(true).trustedSites(trusted.toString()).build();

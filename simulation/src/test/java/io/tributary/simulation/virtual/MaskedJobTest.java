@@ -208,12 +208,11 @@ class MaskedJobTest extends VirtualFederation {
             Files.write(
                     directory.resolve("trusted"),
                     Stream.of(sites)
-                        .map(
-                            site ->
-                                site
-                                    + " "
-                                    + Certificates.fingerprint(
-                                        material(site).chain().get(0).getPublicKey()))
+                        .map(site ->
+                            site
+                                + " "
+                                + Certificates.fingerprint(
+                                    material(site).chain().get(0).getPublicKey()))
                         .toList())
                 .toString());
   }
@@ -265,10 +264,9 @@ class MaskedJobTest extends VirtualFederation {
 
   @Test
   void rowsOverTheCertificatesOfOthersAreRefused() {
-    changeCommittee(
-        body ->
-            body.setMembers(
-                0, body.getMembers(0).toBuilder().setPublicKey(body.getMembers(1).getPublicKey())));
+    changeCommittee(body ->
+        body.setMembers(
+            0, body.getMembers(0).toBuilder().setPublicKey(body.getMembers(1).getPublicKey())));
     play(job(4, ""), 4);
     assertNothingLeft("not what its members have stated");
   }
@@ -301,12 +299,9 @@ class MaskedJobTest extends VirtualFederation {
     assertThatThrownBy(() -> Members.verified(good, "other", verifier))
         .hasMessageContaining("none of run other");
     var unused = CertificateAuthority.local(directory);
-    assertThatThrownBy(
-            () ->
-                Members.verified(
-                    good,
-                    "r",
-                    new SiteCertificates(TlsMaterial.loadRoot(directory.resolve("ca.pem")))))
+    assertThatThrownBy(() ->
+            Members.verified(
+                good, "r", new SiteCertificates(TlsMaterial.loadRoot(directory.resolve("ca.pem")))))
         .hasMessageContaining("no site certificate of this federation");
   }
 

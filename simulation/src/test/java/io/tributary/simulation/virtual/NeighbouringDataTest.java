@@ -297,14 +297,13 @@ class NeighbouringDataTest extends Consortium {
     var exact = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (NOISY.contains(field.getName())) {
-                exact.clearField(field);
-              } else if (value instanceof Message part) {
-                exact.setField(field, withoutNoise(part));
-              }
-            });
+        .forEach((field, value) -> {
+          if (NOISY.contains(field.getName())) {
+            exact.clearField(field);
+          } else if (value instanceof Message part) {
+            exact.setField(field, withoutNoise(part));
+          }
+        });
     return exact.build();
   }
 }

@@ -189,11 +189,10 @@ class NextMonthTest extends Consortium {
         .containsOnlyOnce(
             "Site d has withdrawn its approval of job job. Its data is in the models of job, next.");
     assertThat(List.of("job", "next"))
-        .allSatisfy(
-            name ->
-                assertThat(Histories.of(model(name)).withdrawalWarnings())
-                    .hasSize(1)
-                    .isSubsetOf(shown(name).notes()));
+        .allSatisfy(name ->
+            assertThat(Histories.of(model(name)).withdrawalWarnings())
+                .hasSize(1)
+                .isSubsetOf(shown(name).notes()));
     assertThat(Histories.of(model("next")).withoutSiteNames().withdrawalWarnings().get(0))
         .startsWith("A site withdrew");
     assertThat(notes("apart")).doesNotContain("withdrew");

@@ -91,11 +91,10 @@ class NoisyHeadJobTest extends VirtualFederation {
         Files.write(
             directory.resolve("trusted"),
             Stream.of(sites)
-                .map(
-                    site ->
-                        site
-                            + " "
-                            + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
+                .map(site ->
+                    site
+                        + " "
+                        + Sha256.hex(material(site).chain().get(0).getPublicKey().getEncoded()))
                 .toList());
     policy = SitePolicy.builder().sharedNoise(true).trustedSites(list.toString()).build();
   }

@@ -144,12 +144,11 @@ class OpenedTotalsTest extends Consortium {
       List<FoldInput> uploads =
           ledger.uploads(job.runId(), round).stream()
               .filter(row -> row.state() == UploadRow.State.FOLDED)
-              .map(
-                  row ->
-                      new FoldInput(
-                          UpdateSource.file(kept.resolve(row.site() + ".part")),
-                          row.weight(),
-                          Digest.fromHex(row.digest())))
+              .map(row ->
+                  new FoldInput(
+                      UpdateSource.file(kept.resolve(row.site() + ".part")),
+                      row.weight(),
+                      Digest.fromHex(row.digest())))
               .toList();
       Stage stage = stages.get(job.runId() + round);
       Digest base = Digest.fromHex(ledger.models(job.runId()).get(round - 1).digest());
@@ -204,18 +203,13 @@ class OpenedTotalsTest extends Consortium {
     List<double[]> sums = sumsOfTheDead();
     assertThat(sums).isNotEmpty();
     return sums.stream()
-        .flatMap(
-            one ->
-                sums.stream()
-                    .map(
-                        other ->
-                            IntStream.range(0, WIDTH)
-                                .mapToDouble(i -> one[i] - other[i])
-                                .toArray()))
-        .filter(
-            apart ->
-                DoubleStream.of(apart).anyMatch(sum -> Math.abs(sum) > 1e-3)
-                    && Math.abs(apart[2]) < LEAST_CELL - 0.5)
+        .flatMap(one ->
+            sums.stream()
+                .map(other ->
+                    IntStream.range(0, WIDTH).mapToDouble(i -> one[i] - other[i]).toArray()))
+        .filter(apart ->
+            DoubleStream.of(apart).anyMatch(sum -> Math.abs(sum) > 1e-3)
+                && Math.abs(apart[2]) < LEAST_CELL - 0.5)
         .toList();
   }
 

@@ -88,9 +88,8 @@ class OutDirectoryTest {
         .hasMessageContaining("--partition is dirichlet:0.5 but was iid there")
         .hasMessageContaining("job.seed is 6 but was 5 there")
         .hasMessageContaining("job.rounds is 4 but was 2 there");
-    assertThatThrownBy(
-            () ->
-                OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "other", 1), false))
+    assertThatThrownBy(() ->
+            OutDirectory.open(options(Jobs.tiny(3, 2), new Partition.Iid(), "other", 1), false))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("the texts are not the same");
     assertThat(Files.readAllBytes(file)).isEqualTo(before);

@@ -114,9 +114,8 @@ class PartitionTest {
 
   private static Map<String, String> contents(SortedMap<SiteName, SiteText> dealt) {
     Map<String, String> contents = new HashMap<>();
-    dealt.forEach(
-        (name, text) ->
-            contents.put(name.value(), new String(text.bytes(), StandardCharsets.UTF_8)));
+    dealt.forEach((name, text) ->
+        contents.put(name.value(), new String(text.bytes(), StandardCharsets.UTF_8)));
     return contents;
   }
 
@@ -174,14 +173,13 @@ class PartitionTest {
 
   private static double meanLargestShare(SortedMap<SiteName, SiteText> dealt) {
     return dealt.values().stream()
-        .mapToDouble(
-            site -> {
-              double largest = 0;
-              for (int source = 0; source < 5; source++) {
-                largest = Math.max(largest, share(site, source));
-              }
-              return largest;
-            })
+        .mapToDouble(site -> {
+          double largest = 0;
+          for (int source = 0; source < 5; source++) {
+            largest = Math.max(largest, share(site, source));
+          }
+          return largest;
+        })
         .average()
         .orElseThrow();
   }

@@ -45,26 +45,26 @@ enum RoundKind {
 
   private static String table(String more) {
     return """
-        rounds: 3, round: {cohort: 4, quorum: 3}, model: {preset: logistic-regression},
-        data: {held-out-share: 0.5, features: [{name: x, range: [0, 20]}], label: {name: y, classes: [0, 1]}},
-        local: {optimizer: sgd, learning-rate: 0.1, batch-size: 8, steps: 1},
-        """
+    rounds: 3, round: {cohort: 4, quorum: 3}, model: {preset: logistic-regression},
+    data: {held-out-share: 0.5, features: [{name: x, range: [0, 20]}], label: {name: y, classes: [0, 1]}},
+    local: {optimizer: sgd, learning-rate: 0.1, batch-size: 8, steps: 1},
+    """
         + more;
   }
 
   private static String tableHead(String local) {
     return """
-        rounds: 1, round: {cohort: 4, quorum: 3}, model: {preset: logistic-regression}, local: {%s},
-        data: {features: [{name: x, knots: [0, 10, 20]}], label: {name: y, classes: [0, 1]}}
-        """
+    rounds: 1, round: {cohort: 4, quorum: 3}, model: {preset: logistic-regression}, local: {%s},
+    data: {features: [{name: x, knots: [0, 10, 20]}], label: {name: y, classes: [0, 1]}}
+    """
         .formatted(local);
   }
 
   private static String pretrained(String tuning) {
     return """
-        rounds: 2, round: {cohort: 4, quorum: 3}, model: {from: tiny, tuning: {kind: %s}},
-        data: {classes: [x, y, z]}, local: {head: solved, learning-rate: 0.1, batch-size: 8, steps: 1}
-        """
+    rounds: 2, round: {cohort: 4, quorum: 3}, model: {from: tiny, tuning: {kind: %s}},
+    data: {classes: [x, y, z]}, local: {head: solved, learning-rate: 0.1, batch-size: 8, steps: 1}
+    """
         .formatted(tuning);
   }
 
@@ -98,12 +98,10 @@ enum RoundKind {
   /** Every kind without secure aggregation, and with it where a job may have both. */
   static Stream<Arguments> all() {
     return Stream.of(values())
-        .flatMap(
-            kind ->
-                Stream.of(false, true)
-                    .filter(
-                        masked ->
-                            !masked || !Set.of(SITE_STATE, LATE_WORK, STATISTICS).contains(kind))
-                    .map(masked -> Arguments.of(kind, masked)));
+        .flatMap(kind ->
+            Stream.of(false, true)
+                .filter(
+                    masked -> !masked || !Set.of(SITE_STATE, LATE_WORK, STATISTICS).contains(kind))
+                .map(masked -> Arguments.of(kind, masked)));
   }
 }

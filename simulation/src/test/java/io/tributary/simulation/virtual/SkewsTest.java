@@ -47,13 +47,12 @@ class SkewsTest {
   @Test
   void aSiteHasTwoWholeShardsOfTheSortedRows() {
     assertThat(deal("shards:2", 100, 1))
-        .allSatisfy(
-            own ->
-                assertThat(
-                        own.stream()
-                            .collect(Collectors.groupingBy(row -> row / 30, Collectors.counting()))
-                            .values())
-                    .containsExactly(30L, 30L));
+        .allSatisfy(own ->
+            assertThat(
+                    own.stream()
+                        .collect(Collectors.groupingBy(row -> row / 30, Collectors.counting()))
+                        .values())
+                .containsExactly(30L, 30L));
   }
 
   @Test
@@ -80,9 +79,8 @@ class SkewsTest {
       deal("quantity:0.5", 10, seed)
           .forEach(own -> sizes.accept(Math.pow((own.size() - 10) / 5_900.0 - 0.1, 2)));
       deal("label-dirichlet:2", 10, seed)
-          .forEach(
-              own ->
-                  firstClass.accept(Math.pow(classes(own).getOrDefault(0, 0L) / 600.0 - 0.1, 2)));
+          .forEach(own ->
+              firstClass.accept(Math.pow(classes(own).getOrDefault(0, 0L) / 600.0 - 0.1, 2)));
     }
     assertThat(sizes.getAverage()).isCloseTo(9.0 / 600, within(0.002));
     assertThat(firstClass.getAverage()).isCloseTo(9.0 / 2_100, within(0.0006));

@@ -122,12 +122,11 @@ class SmallSitesJobTest extends Consortium {
         .filteredOn(Envelope::hasEvaluationReport)
         .map(Envelope::getEvaluationReport)
         .isNotEmpty()
-        .allSatisfy(
-            report -> {
-              assertThat(report.getAnswerCountsList()).isEmpty();
-              assertThat(report.getLossTotal() / report.getExampleCount())
-                  .isCloseTo(Math.log(2), within(1e-6));
-            });
+        .allSatisfy(report -> {
+          assertThat(report.getAnswerCountsList()).isEmpty();
+          assertThat(report.getLossTotal() / report.getExampleCount())
+              .isCloseTo(Math.log(2), within(1e-6));
+        });
     assertThat(
             Histories.of(model("job"))
                 .lastJob()

@@ -102,12 +102,10 @@ class SolvedHeadJobTest extends VirtualFederation {
   /** Plays until a stage is offered, and returns its sequence. */
   private int reach(int round, int exchange) {
     assertThat(
-            time.runUntil(
-                () ->
-                    row().state() != JobState.RUNNING
-                        || offered.values().stream()
-                            .anyMatch(
-                                stage -> stage.round() == round && stage.exchange() == exchange)))
+            time.runUntil(() ->
+                row().state() != JobState.RUNNING
+                    || offered.values().stream()
+                        .anyMatch(stage -> stage.round() == round && stage.exchange() == exchange)))
         .isTrue();
     assertThat(row().state())
         .as("%s after %s", row().reason(), offered)
@@ -163,20 +161,19 @@ class SolvedHeadJobTest extends VirtualFederation {
     Map<Integer, Stage> stages = new TreeMap<>(offered);
     offered.clear();
     submit(job, 4);
-    stages.forEach(
-        (sequence, stage) -> {
-          if (stage.exchange() <= 1
-              || stage.exchange() == 5
-              || !stages.getOrDefault(sequence + 1, Stage.training(0)).isExchange()) {
-            reach(stage.round(), stage.exchange());
-            start("d");
-            assertThat(time.runUntil(() -> !ledger.uploads(row().runId(), sequence).isEmpty()))
-                .isTrue();
-            startCoordinator();
-            assertThat(time.runUntil(() -> models().size() > sequence)).isTrue();
-            startCoordinator();
-          }
-        });
+    stages.forEach((sequence, stage) -> {
+      if (stage.exchange() <= 1
+          || stage.exchange() == 5
+          || !stages.getOrDefault(sequence + 1, Stage.training(0)).isExchange()) {
+        reach(stage.round(), stage.exchange());
+        start("d");
+        assertThat(time.runUntil(() -> !ledger.uploads(row().runId(), sequence).isEmpty()))
+            .isTrue();
+        startCoordinator();
+        assertThat(time.runUntil(() -> models().size() > sequence)).isTrue();
+        startCoordinator();
+      }
+    });
     assertCompletesAndReplays();
     assertThat(models()).isEqualTo(calm);
     assertThat(records())
@@ -247,9 +244,8 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertThat(play(Kinds.with(job(HEAD_ONLY, true), "name", "again"), 4)).startsWith("FAILED");
     assertThat(said)
         .noneMatch(Envelope::hasUploadOffer)
-        .anyMatch(
-            message ->
-                message.getTaskAnswer().getRefused().getReason().contains("this site's vectors"));
+        .anyMatch(message ->
+            message.getTaskAnswer().getRefused().getReason().contains("this site's vectors"));
   }
 
   @Test
@@ -341,13 +337,11 @@ class SolvedHeadJobTest extends VirtualFederation {
         Files.list(CoordinatorHome.job(directory, "job").kept().resolve("2"))) {
       assertThat(files)
           .hasSize(4)
-          .allSatisfy(
-              file -> {
-                byte[] sent = Files.readAllBytes(file);
-                assertThat(sent)
-                    .hasSize((int) RoundProgram.of(job).step(2, offered.get(2)).bytes());
-                assertThat(Arrays.copyOfRange(sent, 3 * word, 15 * word)).containsOnly(0);
-              });
+          .allSatisfy(file -> {
+            byte[] sent = Files.readAllBytes(file);
+            assertThat(sent).hasSize((int) RoundProgram.of(job).step(2, offered.get(2)).bytes());
+            assertThat(Arrays.copyOfRange(sent, 3 * word, 15 * word)).containsOnly(0);
+          });
     }
   }
 

@@ -98,15 +98,15 @@ class SolvedTableJobTest extends VirtualFederation {
 
   private static String yaml(String label, String more) {
     return """
-        name: job
-        model: {preset: %s-regression}
-        data:
-          features:
-            - {name: x, knots: [0, 1, 2, 4], gap: 2}
-            - {name: c, values: [p, q, r, rare]}
-          label: {%s}
-        %s
-        """
+    name: job
+    model: {preset: %s-regression}
+    data:
+      features:
+        - {name: x, knots: [0, 1, 2, 4], gap: 2}
+        - {name: c, values: [p, q, r, rare]}
+      label: {%s}
+    %s
+    """
         .formatted(label.contains("deviation") ? "linear" : "logistic", label, more);
   }
 

@@ -113,11 +113,10 @@ abstract class VirtualFederation {
     ledger.close();
     ((Logger) LoggerFactory.getLogger("io.tributary")).detachAppender(log);
     assertThat(log.list)
-        .noneMatch(
-            line ->
-                line.getThrowableProxy() != null
-                    && !ThrowableProxyUtil.asString(line.getThrowableProxy())
-                        .contains(Killed.class.getName()));
+        .noneMatch(line ->
+            line.getThrowableProxy() != null
+                && !ThrowableProxyUtil.asString(line.getThrowableProxy())
+                    .contains(Killed.class.getName()));
   }
 
   String logged() {
@@ -320,13 +319,12 @@ abstract class VirtualFederation {
                 life::after,
                 listener ->
                     core.admit(new Caller(name, ByteString.EMPTY, site, capabilities(site)))
-                        .thenApply(
-                            far ->
-                                MemoryConnection.open(
-                                    time,
-                                    name,
-                                    tapped(site, listener, false),
-                                    tapped(site, far, true))),
+                        .thenApply(far ->
+                            MemoryConnection.open(
+                                time,
+                                name,
+                                tapped(site, listener, false),
+                                tapped(site, far, true))),
                 new AtOnce(life),
                 clock,
                 new CertifiedVerifier(material.root()),

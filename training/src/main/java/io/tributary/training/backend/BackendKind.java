@@ -45,10 +45,9 @@ public enum BackendKind {
     return Stream.of(values())
         .filter(each -> each.toString().equals(word))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    key + " is " + OneLine.of(word) + " but must be cpu or nd4j"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                key + " is " + OneLine.of(word) + " but must be cpu or nd4j"));
   }
 
   /** Whether it computes on a GPU in this installation. */

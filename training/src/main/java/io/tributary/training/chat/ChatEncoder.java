@@ -58,12 +58,11 @@ public final class ChatEncoder implements AutoCloseable {
     this.decoderStart = decoderStart;
     this.endOfTurn =
         ChatFormats.endOfTurn(format, tokenizer.special())
-            .orElseThrow(
-                () -> {
-                  tokenizer.close();
-                  return UserErrorException.usage(
-                      "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
-                });
+            .orElseThrow(() -> {
+              tokenizer.close();
+              return UserErrorException.usage(
+                  "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
+            });
     this.special = anyOf(tokenizer.special().values());
     this.ofTools = anyOf(tokenizer.ofTools());
   }

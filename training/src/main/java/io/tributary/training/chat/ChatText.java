@@ -43,10 +43,9 @@ public final class ChatText {
 
   private ChatText(ChatFormat format, List<Message> messages) {
     objection(format, messages)
-        .ifPresent(
-            why -> {
-              throw new IllegalArgumentException(why);
-            });
+        .ifPresent(why -> {
+          throw new IllegalArgumentException(why);
+        });
     this.format = format;
     add(Kind.MARKUP, format.begin());
     boolean hasSystem = messages.get(0).role() == Role.SYSTEM;

@@ -169,12 +169,10 @@ final class FormatDerivation {
         || !SIGNS
             .chars()
             .mapToObj(Character::toString)
-            .allMatch(
-                sign ->
-                    agreesOn(
-                        format,
-                        TemplateProbes.conversation(
-                            "ua", (role, content) -> sign + content + sign)))) {
+            .allMatch(sign ->
+                agreesOn(
+                    format,
+                    TemplateProbes.conversation("ua", (role, content) -> sign + content + sign)))) {
       throw irregular();
     }
     withSystem(bos).filter(this::agrees).ifPresent(wider -> format = wider);

@@ -56,10 +56,10 @@ final class FormatTemplate {
    */
   static String answeringAtOnce(String template, ChatFormat format) {
     return """
-        {% set at_once = add_generation_prompt and not (think is defined and think) %}
-        {% set add_generation_prompt = add_generation_prompt and not at_once %}
-        {% set enable_thinking = true %}
-        """
+    {% set at_once = add_generation_prompt and not (think is defined and think) %}
+    {% set add_generation_prompt = add_generation_prompt and not at_once %}
+    {% set enable_thinking = true %}
+    """
         + template
         + when("at_once", printed(ChatText.beforeAnswer(format, false)));
   }

@@ -75,10 +75,9 @@ public final class Modelfile {
         + sampling
         + ChatFormats.endOfTurn(format, files.tokenizer().added())
             .map(Map.Entry::getValue)
-            .filter(
-                token ->
-                    !token.contains("\"")
-                        && OneLine.of(token).equals(token)) // the GGUF file names the others too
+            .filter(token ->
+                !token.contains("\"")
+                    && OneLine.of(token).equals(token)) // the GGUF file names the others too
             .map(token -> "PARAMETER stop \"" + token + "\"\n")
             .orElse("");
   }

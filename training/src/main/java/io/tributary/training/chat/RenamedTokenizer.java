@@ -74,13 +74,12 @@ final class RenamedTokenizer implements MarkedTokenizer {
       throw new UncheckedIOException(e);
     }
     file.added()
-        .forEach(
-            (id, text) -> {
-              int[] own = tokenizer.encode(special.containsKey(id) ? MARK + text : text);
-              if (own.length == 1) {
-                ids.put(own[0], id);
-              }
-            });
+        .forEach((id, text) -> {
+          int[] own = tokenizer.encode(special.containsKey(id) ? MARK + text : text);
+          if (own.length == 1) {
+            ids.put(own[0], id);
+          }
+        });
   }
 
   @Override
@@ -101,10 +100,8 @@ final class RenamedTokenizer implements MarkedTokenizer {
   @Override
   public List<LocatedToken> encode(String marked) {
     return tokenizer.locate(marked).stream()
-        .map(
-            token ->
-                new LocatedToken(
-                    ids.getOrDefault(token.id(), token.id()), token.start(), token.end()))
+        .map(token ->
+            new LocatedToken(ids.getOrDefault(token.id(), token.id()), token.start(), token.end()))
         .toList();
   }
 

@@ -67,16 +67,15 @@ final class TemplateProbes {
   /** Messages by the initials of their roles, each with a content of its own. */
   static List<Message> conversation(String roles, BiFunction<Role, String, String> content) {
     return IntStream.range(0, roles.length())
-        .mapToObj(
-            i -> {
-              Role role =
-                  switch (roles.charAt(i)) {
-                    case 's' -> Role.SYSTEM;
-                    case 'u' -> Role.USER;
-                    default -> Role.ASSISTANT;
-                  };
-              return Message.of(role, content.apply(role, "Probe" + role + i + "x"));
-            })
+        .mapToObj(i -> {
+          Role role =
+              switch (roles.charAt(i)) {
+                case 's' -> Role.SYSTEM;
+                case 'u' -> Role.USER;
+                default -> Role.ASSISTANT;
+              };
+          return Message.of(role, content.apply(role, "Probe" + role + i + "x"));
+        })
         .toList();
   }
 
@@ -110,12 +109,11 @@ final class TemplateProbes {
             CONTENT
                 .matcher(text)
                 .results()
-                .forEach(
-                    found ->
-                        sought
-                            .computeIfAbsent(
-                                found.group(1).toLowerCase(Locale.ROOT), any -> new TreeSet<>())
-                            .add(part));
+                .forEach(found ->
+                    sought
+                        .computeIfAbsent(
+                            found.group(1).toLowerCase(Locale.ROOT), any -> new TreeSet<>())
+                        .add(part));
           }
         });
   }

@@ -66,11 +66,10 @@ public record ToolCall(String name, String arguments) {
   /** Returns calls as the commands print them. */
   public static List<JsonNode> json(List<ToolCall> calls) {
     return calls.stream()
-        .<JsonNode>map(
-            call -> {
-              ObjectNode fields = Json.MAPPER.createObjectNode().put("name", call.name);
-              return fields.set("arguments", parsed(call.arguments));
-            })
+        .<JsonNode>map(call -> {
+          ObjectNode fields = Json.MAPPER.createObjectNode().put("name", call.name);
+          return fields.set("arguments", parsed(call.arguments));
+        })
         .toList();
   }
 

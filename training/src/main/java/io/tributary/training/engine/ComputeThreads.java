@@ -25,13 +25,12 @@ public final class ComputeThreads {
 
   /** OpenMP keeps a number for each thread, and only ND4J could read it. */
   private static final ThreadLocal<Integer> OPEN_MP =
-      ThreadLocal.withInitial(
-          () -> {
-            String stated = System.getenv().getOrDefault("OMP_NUM_THREADS", "");
-            return stated.matches("[1-9]\\d{0,5}")
-                ? Integer.parseInt(stated)
-                : Runtime.getRuntime().availableProcessors();
-          });
+      ThreadLocal.withInitial(() -> {
+        String stated = System.getenv().getOrDefault("OMP_NUM_THREADS", "");
+        return stated.matches("[1-9]\\d{0,5}")
+            ? Integer.parseInt(stated)
+            : Runtime.getRuntime().availableProcessors();
+      });
 
   /** Whether OpenBLAS may have more than one thread. That number holds for the whole process. */
   private static volatile boolean blasSplits = true;

@@ -23,12 +23,11 @@ public final class GeluTable {
 
   /** Φ is (1 + tanh(s · (x + c·x³))) / 2. */
   public static final GeluTable BY_TANH =
-      new GeluTable(
-          x -> {
-            double cubic = CUBIC * x * x;
-            double tanh = StrictMath.tanh(SCALE * x * (1 + cubic));
-            return (1 - tanh * tanh) * SCALE * (1 + 3 * cubic) / 2;
-          });
+      new GeluTable(x -> {
+        double cubic = CUBIC * x * x;
+        double tanh = StrictMath.tanh(SCALE * x * (1 + cubic));
+        return (1 - tanh * tanh) * SCALE * (1 + 3 * cubic) / 2;
+      });
 
   private final float[] gate = new float[2 * MIDDLE];
   private final float[] slope = new float[gate.length];

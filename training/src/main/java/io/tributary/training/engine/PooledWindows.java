@@ -149,11 +149,10 @@ public final class PooledWindows {
         slots,
         sequence -> windows.setLabel(sequence, 0),
         () ->
-            pass.accept(
-                vector -> {
-                  double[] sum = sums[owners.nextInt()];
-                  Arrays.setAll(sum, i -> sum[i] + vector[i]);
-                }));
+            pass.accept(vector -> {
+              double[] sum = sums[owners.nextInt()];
+              Arrays.setAll(sum, i -> sum[i] + vector[i]);
+            }));
     float[][] means = new float[batch.slots()][width];
     for (int slot : slots) {
       for (int i = 0; i < width; i++) {

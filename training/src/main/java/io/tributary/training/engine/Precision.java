@@ -30,10 +30,9 @@ public enum Precision {
     return Stream.of(values())
         .filter(each -> each != AUTO_WITHOUT_INT8 && each.toString().equals(word))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    key + " is " + word + " but must be auto, float32, bfloat16 or int8"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                key + " is " + word + " but must be auto, float32, bfloat16 or int8"));
   }
 
   @Override

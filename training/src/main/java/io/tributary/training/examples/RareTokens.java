@@ -46,20 +46,19 @@ public final class RareTokens {
     this.spelling = spelling;
     Map<Long, Long> firstPerson = new HashMap<>();
     Set<Long> shared = new HashSet<>();
-    records.forEach(
-        (one, person) -> {
-          for (int row = 0; row < one.length() && one.present(row); row++) {
-            if (one.target(row) != TokenBatch.NO_TARGET) {
-              long ngram = ngram(one, 0, row);
-              Long first = firstPerson.get(ngram);
-              if (first == null && firstPerson.size() < MAX_COUNTED) {
-                firstPerson.put(ngram, person);
-              } else if (first != null && first != person) {
-                shared.add(ngram);
-              }
-            }
+    records.forEach((one, person) -> {
+      for (int row = 0; row < one.length() && one.present(row); row++) {
+        if (one.target(row) != TokenBatch.NO_TARGET) {
+          long ngram = ngram(one, 0, row);
+          Long first = firstPerson.get(ngram);
+          if (first == null && firstPerson.size() < MAX_COUNTED) {
+            firstPerson.put(ngram, person);
+          } else if (first != null && first != person) {
+            shared.add(ngram);
           }
-        });
+        }
+      }
+    });
     this.common = shared.stream().mapToLong(Long::longValue).sorted().toArray();
   }
 

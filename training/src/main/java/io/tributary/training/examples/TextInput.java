@@ -123,11 +123,10 @@ public final class TextInput {
               case PairPart.SECOND -> IntStream.of(other).limit((long) room - ofFirst);
               default -> IntStream.of(part.id());
             };
-        ids.forEach(
-            id -> {
-              tokens.add(id);
-              types.add(part.type());
-            });
+        ids.forEach(id -> {
+          tokens.add(id);
+          types.add(part.type());
+        });
       }
       return new TextInput(
           tokens.build().toArray(), types.build().toArray(), one.length + other.length, room, -1);

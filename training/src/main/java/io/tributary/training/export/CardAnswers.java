@@ -33,9 +33,9 @@ final class CardAnswers {
     return """
 
 
-        def labels(logits, threshold=%s):  # %s
-            return [model.config.id2label[i] for i, each in enumerate(logits.flatten().sigmoid()) if each > threshold]
-        """
+    def labels(logits, threshold=%s):  # %s
+        return [model.config.id2label[i] for i, each in enumerate(logits.flatten().sigmoid()) if each > threshold]
+    """
         .formatted(
             threshold.orElse(ThresholdCounts.UNFITTED),
             threshold.isPresent()
@@ -53,27 +53,27 @@ final class CardAnswers {
         prefix == null
             ? ""
             : """
-            prefix = tokenizer.encode(%s, add_special_tokens=False)  # begins each window
-            ids[start:start] = prefix
-            start, window = start + len(prefix), window - len(prefix)
-        """
+                prefix = tokenizer.encode(%s, add_special_tokens=False)  # begins each window
+                ids[start:start] = prefix
+                start, window = start + len(prefix), window - len(prefix)
+            """
                 .formatted(Json.of(prefix.stripTrailing()));
     return """
 
-        import torch
+    import torch
 
 
-        @torch.no_grad()
-        def logits(text, window=%d):
-            # The model reads a long text in windows of equal length. A pipeline does not.
-            encoded = tokenizer(text, return_special_tokens_mask=True, verbose=False)
-            ids, special = encoded.input_ids, encoded.special_tokens_mask
-            start, length = (special + [0]).index(0), special.count(0)
-        %s    count = max(0, length - 1) // (window - special.count(1)) + 1
-            cuts = [start + i * length // count for i in range(count + 1)]
-            windows = [ids[:start] + ids[a:b] + ids[start + length:] for a, b in zip(cuts, cuts[1:])]
-            return sum(model(input_ids=torch.tensor([each], device=model.device)).logits[0] for each in windows) / count
-        """
+    @torch.no_grad()
+    def logits(text, window=%d):
+        # The model reads a long text in windows of equal length. A pipeline does not.
+        encoded = tokenizer(text, return_special_tokens_mask=True, verbose=False)
+        ids, special = encoded.input_ids, encoded.special_tokens_mask
+        start, length = (special + [0]).index(0), special.count(0)
+    %s    count = max(0, length - 1) // (window - special.count(1)) + 1
+        cuts = [start + i * length // count for i in range(count + 1)]
+        windows = [ids[:start] + ids[a:b] + ids[start + length:] for a, b in zip(cuts, cuts[1:])]
+        return sum(model(input_ids=torch.tensor([each], device=model.device)).logits[0] for each in windows) / count
+    """
         .formatted(window, addPrefix);
   }
 }

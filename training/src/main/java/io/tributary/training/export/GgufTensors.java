@@ -67,9 +67,8 @@ final class GgufTensors {
     Map<String, ExportTensor> theirs =
         huggingFace.stream().collect(Collectors.toMap(ExportTensor::name, Function.identity()));
     boolean gemma = config.variant().hasGemmaBlocks();
-    theirs.replaceAll(
-        (name, tensor) ->
-            gemma && name.endsWith("norm.weight") ? gemmaGain(config, tensor) : tensor);
+    theirs.replaceAll((name, tensor) ->
+        gemma && name.endsWith("norm.weight") ? gemmaGain(config, tensor) : tensor);
     List<ExportTensor> tensors = new ArrayList<>();
     tensors.add(theirs.get("model.embed_tokens.weight").named("token_embd.weight"));
     if (config.variant().rotaryBands() != null) {

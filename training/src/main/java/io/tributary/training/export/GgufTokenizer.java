@@ -49,14 +49,13 @@ final class GgufTokenizer implements GgufVocabulary {
     types = new ArrayList<>(Collections.nCopies(tokens.size(), UNUSED_TOKEN));
     json.path("model")
         .path("vocab")
-        .forEachEntry(
-            (text, id) ->
-                put(
-                    id,
-                    text,
-                    isSentencePiece() && text.matches("<0x\\p{XDigit}{2}>")
-                        ? BYTE_TOKEN
-                        : NORMAL_TOKEN));
+        .forEachEntry((text, id) ->
+            put(
+                id,
+                text,
+                isSentencePiece() && text.matches("<0x\\p{XDigit}{2}>")
+                    ? BYTE_TOKEN
+                    : NORMAL_TOKEN));
     json.path("added_tokens")
         .forEach(
             token -> put(token.path("id"), token.path("content").asText(), typeOfAdded(token)));
@@ -93,11 +92,10 @@ final class GgufTokenizer implements GgufVocabulary {
         json.path("model")
             .path("merges")
             .valueStream()
-            .map(
-                merge ->
-                    merge.isArray()
-                        ? merge.path(0).asText() + " " + merge.path(1).asText()
-                        : merge.asText())
+            .map(merge ->
+                merge.isArray()
+                    ? merge.path(0).asText() + " " + merge.path(1).asText()
+                    : merge.asText())
             .toList();
     if (isSentencePiece()) {
       header.singles("tokenizer.ggml.scores", scores(merges));
@@ -144,12 +142,11 @@ final class GgufTokenizer implements GgufVocabulary {
                 special.unknown(),
                 "padding",
                 special.pad()))
-        .forEach(
-            (role, id) -> {
-              if (id != SpecialTokens.NONE) {
-                header.number("tokenizer.ggml." + role + "_token_id", (int) id);
-              }
-            });
+        .forEach((role, id) -> {
+          if (id != SpecialTokens.NONE) {
+            header.number("tokenizer.ggml." + role + "_token_id", (int) id);
+          }
+        });
     // llama.cpp has one setting for texts and conversations; a chat model's is that of its
     // conversations.
     Optional<String> opening = chat.format().map(format -> format.begin() + format.user().before());

@@ -200,13 +200,12 @@ record ModelCard(
                         ? " Epsilon does not cover that test set."
                         : " They have noise, and each record's loss is capped.")
         + scored.scores().entrySet().stream()
-            .map(
-                score ->
-                    "| "
-                        + escaped(scoreName(score.getKey()))
-                        + " | "
-                        + rounded(score.getValue())
-                        + " |")
+            .map(score ->
+                "| "
+                    + escaped(scoreName(score.getKey()))
+                    + " | "
+                    + rounded(score.getValue())
+                    + " |")
             .collect(Collectors.joining("\n"));
   }
 
@@ -224,10 +223,8 @@ record ModelCard(
     Map<String, Integer> rounds = job.sites() == null ? null : job.sites().rounds();
     StringBuilder item = new StringBuilder("1. " + escaped(job.text()) + "\n");
     if (rounds != null) {
-      rounds.forEach(
-          (site, count) ->
-              item.append(
-                  "   - %s: %s of %s rounds\n".formatted(escaped(site), count, job.rounds())));
+      rounds.forEach((site, count) ->
+          item.append("   - %s: %s of %s rounds\n".formatted(escaped(site), count, job.rounds())));
     }
     return item.toString();
   }
@@ -307,15 +304,15 @@ record ModelCard(
           "quantization_config=BitsAndBytesConfig(load_in_4bit=True, bnb_4bit_quant_type=\"nf4\", bnb_4bit_use_double_quant=True)");
     }
     return """
-        from peft import PeftModel
-        from transformers import AutoConfig, %1$s, %2$s
-        from transformers.utils import cached_file
+    from peft import PeftModel
+    from transformers import AutoConfig, %1$s, %2$s
+    from transformers.utils import cached_file
 
-        %3$sbase = %1$s.from_pretrained(
-            %4$s,
-        )
-        model = PeftModel.from_pretrained(base, path)
-        """
+    %3$sbase = %1$s.from_pretrained(
+        %4$s,
+    )
+    model = PeftModel.from_pretrained(base, path)
+    """
         .formatted(
             loader,
             reader + (quantized ? ", BitsAndBytesConfig" : ""),

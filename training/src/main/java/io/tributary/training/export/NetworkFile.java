@@ -68,10 +68,9 @@ final class NetworkFile {
 
   void writeZip(float[] weights, OutputStream out) throws IOException {
     PlatformSupport.missingMaths()
-        .ifPresent(
-            why -> {
-              throw UserErrorException.failed(why);
-            });
+        .ifPresent(why -> {
+          throw UserErrorException.failed(why);
+        });
     try {
       NetworkTask.writeZip(program, config.layout(), weights, out);
     } catch (IllegalArgumentException e) {

@@ -136,12 +136,11 @@ record TunedDirectory(
       TensorSpec place =
           layout
               .find(tensor.name())
-              .orElseThrow(
-                  () ->
-                      UserErrorException.usage(
-                          "a PEFT adapter of this model cannot hold "
-                              + tensor.name()
-                              + ": export as safetensors"));
+              .orElseThrow(() ->
+                  UserErrorException.usage(
+                      "a PEFT adapter of this model cannot hold "
+                          + tensor.name()
+                          + ": export as safetensors"));
       System.arraycopy(weights, (int) tensor.offset(), all, (int) place.offset(), tensor.size());
     }
     new TunedDirectory(adapted, classes, type, true, thinks).write(all, metadata, out);
@@ -261,10 +260,9 @@ record TunedDirectory(
   static void keepOnlyForAdapter(Map<String, byte[]> files) {
     files
         .keySet()
-        .removeIf(
-            name ->
-                name.equals(CONFIG)
-                    || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
+        .removeIf(name ->
+            name.equals(CONFIG)
+                || name.matches("modules.json|.*sentence.*|1_Pooling/.*|2_Dense/.*"));
   }
 
   private static ObjectNode keys(Map<String, byte[]> files, String name) throws IOException {

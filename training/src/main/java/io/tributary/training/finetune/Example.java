@@ -38,9 +38,8 @@ record Example(TokenBatch batch, int[] tokens, int[] types, int[] asked, int[] s
             new Example(
                 batch,
                 IntStream.range(first, end)
-                    .map(
-                        row ->
-                            VocabularyEnds.requireToken(batch.input(row), config.vocabularySize()))
+                    .map(row ->
+                        VocabularyEnds.requireToken(batch.input(row), config.vocabularySize()))
                     .toArray(),
                 IntStream.range(first, end).map(batch::type).toArray(),
                 asked,

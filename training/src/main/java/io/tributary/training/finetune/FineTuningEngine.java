@@ -333,19 +333,18 @@ public final class FineTuningEngine implements HeadEncoder {
   /** Runs passes that keep no activations. After a full GPU, they run again from their start. */
   private void forward(float[] parameters, Runnable passes) {
     Void unused =
-        withRoom(
-            () -> {
-              space.load(parameters, KeptActivations.NONE);
-              try {
-                passes.run();
-              } finally {
-                if (!queueIsOpen) {
-                  beginnings.forget();
-                }
-              }
-              space.parameters.release();
-              return null;
-            });
+        withRoom(() -> {
+          space.load(parameters, KeptActivations.NONE);
+          try {
+            passes.run();
+          } finally {
+            if (!queueIsOpen) {
+              beginnings.forget();
+            }
+          }
+          space.parameters.release();
+          return null;
+        });
   }
 
   @Override

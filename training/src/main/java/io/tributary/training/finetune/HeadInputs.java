@@ -110,13 +110,9 @@ final class HeadInputs {
   private void divideByLengths(MicroBatch micro, Tensor byText) {
     int width = byText.columns();
     float[] values = new float[byText.rows() * width];
-    micro.sequences.forEach(
-        text ->
-            Arrays.fill(
-                values,
-                text.index() * width,
-                (text.index() + 1) * width,
-                1f / text.tokens().length));
+    micro.sequences.forEach(text ->
+        Arrays.fill(
+            values, text.index() * width, (text.index() + 1) * width, 1f / text.tokens().length));
     Tensor factors = space.scratch("pooling.factors", byText.rows(), width);
     space.backend.write(values, factors);
     space.backend.multiply(byText, factors, byText);

@@ -312,10 +312,9 @@ public record MemoryNeed(
 
   void require(int engines, MemoryLimits limits) {
     objection(engines, limits)
-        .ifPresent(
-            why -> {
-              throw UserErrorException.failed(why);
-            });
+        .ifPresent(why -> {
+          throw UserErrorException.failed(why);
+        });
   }
 
   /** Why not even one engine fits, with need and limit. */
@@ -331,22 +330,20 @@ public record MemoryNeed(
             limits.machineBytes(),
             "this machine or container",
             "give it more, or " + less)
-        .or(
-            () ->
-                beyond(
-                    ofLibrary,
-                    limits.nativeBytes(),
-                    "the maths library",
-                    "raise %s to %sg, or %s"
-                        .formatted(JavaOptions.nativeMemory(), (ofLibrary >> 30) + 1, less)))
+        .or(() ->
+            beyond(
+                ofLibrary,
+                limits.nativeBytes(),
+                "the maths library",
+                "raise %s to %sg, or %s"
+                    .formatted(JavaOptions.nativeMemory(), (ofLibrary >> 30) + 1, less)))
         .or(() -> beyond(gpuBytes(engines), gpuLimitBytes, "the GPU", less))
-        .or(
-            () ->
-                beyond(
-                    engines * heapBytes,
-                    limits.heapBytes(),
-                    "the Java heap",
-                    "raise " + JavaOptions.heap() + ", or " + less));
+        .or(() ->
+            beyond(
+                engines * heapBytes,
+                limits.heapBytes(),
+                "the Java heap",
+                "raise " + JavaOptions.heap() + ", or " + less));
   }
 
   private String lessForOne() {

@@ -103,10 +103,9 @@ final class MicroBatch {
   /** The rows that answer. */
   int[] askedRows() {
     return sequences.stream()
-        .flatMapToInt(
-            each ->
-                IntStream.of(examples.get(each.index()).asked())
-                    .map(position -> each.firstRow() + position - each.firstPosition()))
+        .flatMapToInt(each ->
+            IntStream.of(examples.get(each.index()).asked())
+                .map(position -> each.firstRow() + position - each.firstPosition()))
         .toArray();
   }
 

@@ -159,10 +159,9 @@ public final class PrefixCachedBatch implements RunningBatch {
   private void keep(Entry entry) {
     List<Entry> covered =
         kept.stream()
-            .filter(
-                old ->
-                    entry.availableFrom(old) == old.cache.length
-                        && old.cache.length <= entry.cache.length)
+            .filter(old ->
+                entry.availableFrom(old) == old.cache.length
+                    && old.cache.length <= entry.cache.length)
             .toList();
     covered.forEach(Entry::free);
     kept.removeAll(covered);

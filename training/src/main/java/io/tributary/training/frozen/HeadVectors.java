@@ -215,16 +215,15 @@ public final class HeadVectors implements AutoCloseable {
       ForwardQueue queue, TokenBatch batch, Consumer<Consumer<ObjIntConsumer<float[]>>> callback) {
     List<float[]> all = new ArrayList<>();
     vectors(queue, batch, (vector, slot) -> all.add(vector));
-    queue.then(
-        () -> {
-          Iterator<float[]> logits =
-              matmuls
-                  .map(fast -> fast.logits(all))
-                  .orElseGet(() -> all.stream().map(this::logits).toList())
-                  .iterator();
-          callback.accept(
-              each -> IntStream.of(slots(batch)).forEach(slot -> each.accept(logits.next(), slot)));
-        });
+    queue.then(() -> {
+      Iterator<float[]> logits =
+          matmuls
+              .map(fast -> fast.logits(all))
+              .orElseGet(() -> all.stream().map(this::logits).toList())
+              .iterator();
+      callback.accept(
+          each -> IntStream.of(slots(batch)).forEach(slot -> each.accept(logits.next(), slot)));
+    });
   }
 
   private float[] logits(float[] vector) {

@@ -112,11 +112,10 @@ final class TextFeatures implements FrozenFeatures {
               () ->
                   scope.ifPresentOrElse(
                       own ->
-                          own.run(
-                              () -> {
-                                work.run();
-                                return own;
-                              }),
+                          own.run(() -> {
+                            work.run();
+                            return own;
+                          }),
                       work),
               each -> Daemons.start("text-encoder", each));
     }

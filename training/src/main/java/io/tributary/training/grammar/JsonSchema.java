@@ -66,15 +66,14 @@ public final class JsonSchema {
   public static JsonSchema ofCalls(Map<String, JsonSchema> tools, String argumentsKey) {
     Shape.AnyOf calls = new Shape.AnyOf();
     Set<String> unsupported = new TreeSet<>();
-    tools.forEach(
-        (name, arguments) -> {
-          unsupported.addAll(arguments.unsupported);
-          calls.choices.add(
-              new Shape.Fields(
-                  Map.of("name", Shape.Text.among(Set.of(name)), argumentsKey, arguments.shape),
-                  Set.of("name", argumentsKey),
-                  null));
-        });
+    tools.forEach((name, arguments) -> {
+      unsupported.addAll(arguments.unsupported);
+      calls.choices.add(
+          new Shape.Fields(
+              Map.of("name", Shape.Text.among(Set.of(name)), argumentsKey, arguments.shape),
+              Set.of("name", argumentsKey),
+              null));
+    });
     return new JsonSchema(calls, unsupported);
   }
 

@@ -109,10 +109,8 @@ final class SchemaReader {
     schema
         .propertyStream()
         .map(Map.Entry::getKey)
-        .filter(
-            key ->
-                !NOTES.contains(key)
-                    && !(isCombined ? key.equals(combines) : KEYWORDS.contains(key)))
+        .filter(key ->
+            !NOTES.contains(key) && !(isCombined ? key.equals(combines) : KEYWORDS.contains(key)))
         .map(key -> "the keyword " + OneLine.of(key) + (isCombined ? " beside " + combines : ""))
         .forEach(unsupported::add);
     if (combines.equals("$ref")) {

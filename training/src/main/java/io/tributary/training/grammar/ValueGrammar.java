@@ -31,33 +31,31 @@ final class ValueGrammar {
 
   private static Grammar items(Shape.Items shape, int count, int depth, Grammar then) {
     Shape next = count < shape.first().size() ? shape.first().get(count) : shape.rest();
-    return Grammar.spaces(
-        (read, rest) -> {
-          if (read == ']' && count >= shape.minItems()) {
-            rest.accept(then);
-          } else if (next != null && count < shape.maxItems()) {
-            Grammar item = Grammar.spaces(of(next, depth, items(shape, count + 1, depth, then)));
-            (count == 0 ? item : Grammar.literal(",", item)).read(read, rest);
-          }
-        });
+    return Grammar.spaces((read, rest) -> {
+      if (read == ']' && count >= shape.minItems()) {
+        rest.accept(then);
+      } else if (next != null && count < shape.maxItems()) {
+        Grammar item = Grammar.spaces(of(next, depth, items(shape, count + 1, depth, then)));
+        (count == 0 ? item : Grammar.literal(",", item)).read(read, rest);
+      }
+    });
   }
 
   private static Grammar fields(Shape.Fields shape, Set<String> seen, int depth, Grammar then) {
-    return Grammar.spaces(
-        (read, rest) -> {
-          if (read == '}' && seen.containsAll(shape.required())) {
-            rest.accept(then);
-          } else if (shape.others() != null || seen.size() < shape.named().size()) {
-            Set<String> open = new HashSet<>(shape.named().keySet());
-            open.removeAll(seen);
-            Grammar key =
-                StringGrammar.of(
-                    Shape.Text.among(shape.others() == null ? open : null),
-                    name -> afterKey(shape, seen, name, depth, then));
-            Grammar field = Grammar.spaces(Grammar.literal("\"", key));
-            (seen.isEmpty() ? field : Grammar.literal(",", field)).read(read, rest);
-          }
-        });
+    return Grammar.spaces((read, rest) -> {
+      if (read == '}' && seen.containsAll(shape.required())) {
+        rest.accept(then);
+      } else if (shape.others() != null || seen.size() < shape.named().size()) {
+        Set<String> open = new HashSet<>(shape.named().keySet());
+        open.removeAll(seen);
+        Grammar key =
+            StringGrammar.of(
+                Shape.Text.among(shape.others() == null ? open : null),
+                name -> afterKey(shape, seen, name, depth, then));
+        Grammar field = Grammar.spaces(Grammar.literal("\"", key));
+        (seen.isEmpty() ? field : Grammar.literal(",", field)).read(read, rest);
+      }
+    });
   }
 
   private static @Nullable Grammar afterKey(

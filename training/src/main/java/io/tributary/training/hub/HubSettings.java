@@ -27,10 +27,9 @@ final class HubSettings {
     String stated = variable("HF_ENDPOINT").orElse("https://huggingface.co");
     return HttpAddresses.parse(stated.replaceFirst("/+$", ""))
         .filter(address -> address.getUserInfo() == null && address.getQuery() == null)
-        .orElseThrow(
-            () ->
-                UserErrorException.usage(
-                    "HF_ENDPOINT must be http[s]://HOST[:PORT][/PATH]: correct it, or unset it"));
+        .orElseThrow(() ->
+            UserErrorException.usage(
+                "HF_ENDPOINT must be http[s]://HOST[:PORT][/PATH]: correct it, or unset it"));
   }
 
   Path cache() {

@@ -60,12 +60,11 @@ final class SnapshotFetch {
     Optional<RemoteFile> ofModel = repository.describe(revision, ModelFiles.CONFIG);
     RemoteFile config =
         (ofModel.isPresent() ? ofModel : repository.describe(revision, ModelFiles.ADAPTER_CONFIG))
-            .orElseThrow(
-                () ->
-                    HubException.invalid(
-                        ("it has no %s at revision %s. Check the name and the revision,"
-                                + " and that it is a transformers model")
-                            .formatted(ModelFiles.CONFIG, revision)));
+            .orElseThrow(() ->
+                HubException.invalid(
+                    ("it has no %s at revision %s. Check the name and the revision,"
+                            + " and that it is a transformers model")
+                        .formatted(ModelFiles.CONFIG, revision)));
     if (!cache.has(config.commit(), config.name())) {
       download(config);
     }
@@ -132,10 +131,9 @@ final class SnapshotFetch {
         lacking.add(
             repository
                 .describe(commit, shard)
-                .orElseThrow(
-                    () ->
-                        ModelFiles.badIndex(
-                            format, "names " + shard + ", which the hub does not have")));
+                .orElseThrow(() ->
+                    ModelFiles.badIndex(
+                        format, "names " + shard + ", which the hub does not have")));
       }
     }
     downloadWeights(lacking, cachedBytes);

@@ -62,10 +62,9 @@ final class Builtins {
               : value;
       case "selectattr", "rejectattr" ->
           items(value).stream()
-              .filter(
-                  item ->
-                      passes(member(item, given.get(0)), given.from(1), scope)
-                          == name.equals("selectattr"))
+              .filter(item ->
+                  passes(member(item, given.get(0)), given.from(1), scope)
+                      == name.equals("selectattr"))
               .toList();
       default -> throw TemplateException.unsupported("the filter " + name);
     };

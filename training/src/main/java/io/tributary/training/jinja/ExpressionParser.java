@@ -192,10 +192,8 @@ final class ExpressionParser {
         });
     return scope -> {
       Map<String, Object> values = new LinkedHashMap<>();
-      entries.forEach(
-          entry ->
-              values.put(
-                  Values.string(scope.value(entry.getKey())), scope.value(entry.getValue())));
+      entries.forEach(entry ->
+          values.put(Values.string(scope.value(entry.getKey())), scope.value(entry.getValue())));
       return values;
     };
   }

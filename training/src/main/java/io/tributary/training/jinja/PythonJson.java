@@ -47,11 +47,10 @@ public final class PythonJson {
               ? value.valueStream().map(item -> written(item, comma, colon, inner, indent, repr))
               : value
                   .propertyStream()
-                  .map(
-                      field ->
-                          quoted.apply(field.getKey())
-                              + colon
-                              + written(field.getValue(), comma, colon, inner, indent, repr));
+                  .map(field ->
+                      quoted.apply(field.getKey())
+                          + colon
+                          + written(field.getValue(), comma, colon, inner, indent, repr));
       String body =
           value.isEmpty() ? "" : parts.collect(Collectors.joining(comma + inner, inner, line));
       return value.isArray() ? "[" + body + "]" : "{" + body + "}";

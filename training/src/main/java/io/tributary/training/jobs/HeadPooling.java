@@ -74,10 +74,9 @@ final class HeadPooling {
     // sentence-transformers writes a flag for each mode, or the mode's name.
     HuggingFaceConfig settings = files.json(SETTINGS);
     return MODES.entrySet().stream()
-        .filter(
-            mode ->
-                settings.keys().path(mode.getKey()).asBoolean()
-                    || settings.keys().path("pooling_mode").asText().equals(mode.getKey()))
+        .filter(mode ->
+            settings.keys().path(mode.getKey()).asBoolean()
+                || settings.keys().path("pooling_mode").asText().equals(mode.getKey()))
         .map(Map.Entry::getValue)
         .min(Comparator.naturalOrder())
         .orElse(Pooling.MEAN);

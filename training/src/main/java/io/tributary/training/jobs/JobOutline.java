@@ -55,10 +55,9 @@ public record JobOutline(TransformerConfig model, StoredTypes types) {
   public static Optional<JobOutline> read(Path file) {
     Optional<JobOutline> outline =
         UnresolvedJob.of(ConfigReader.bytesOf(file), file.toString())
-            .flatMap(
-                job ->
-                    source(job, file.toAbsolutePath().getParent())
-                        .map(source -> outlined(job, source)));
+            .flatMap(job ->
+                source(job, file.toAbsolutePath().getParent())
+                    .map(source -> outlined(job, source)));
     if (outline.isPresent()) {
       return outline;
     }

@@ -40,10 +40,9 @@ public final class MergedBase {
       if (description.config() instanceof TransformerConfig model && model.base() != null) {
         BaseModel.objectionToSize(
                 name + ", merged into float32,", StoredTypes.of(model).values() * Float.BYTES)
-            .ifPresent(
-                why -> {
-                  throw UserErrorException.usage(why);
-                });
+            .ifPresent(why -> {
+              throw UserErrorException.usage(why);
+            });
       }
       Path merged = scratch.path().resolve("merged");
       ModelExport.plan(

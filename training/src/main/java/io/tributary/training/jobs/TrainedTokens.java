@@ -56,11 +56,10 @@ final class TrainedTokens {
     Map<Integer, String> added = new TreeMap<>(ChatFiles.of(model.base()).tokenizer().added());
     added
         .entrySet()
-        .removeIf(
-            token ->
-                token.getKey() >= model.vocabularySize()
-                    || token.getValue().isBlank()
-                    || !written.contains(token.getValue()));
+        .removeIf(token ->
+            token.getKey() >= model.vocabularySize()
+                || token.getValue().isBlank()
+                || !written.contains(token.getValue()));
     added.keySet().retainAll(UnlearnedTokens.among(List.copyOf(added.keySet()), model));
     return added;
   }

@@ -78,10 +78,9 @@ public final class PlatformSupport {
                 "linux-x86_64", "linux-arm64", "macosx-x86_64", "macosx-arm64", "windows-x86_64")
             .filter(carries)
             .findFirst()
-            .map(
-                other ->
-                    "this build has the native libraries for %s, but runs on %s: add the dependency io.tributary:tributary-natives-%s, or install the archive for this platform"
-                        .formatted(other, platform, platform));
+            .map(other ->
+                "this build has the native libraries for %s, but runs on %s: add the dependency io.tributary:tributary-natives-%s, or install the archive for this platform"
+                    .formatted(other, platform, platform));
   }
 
   /**
@@ -92,10 +91,9 @@ public final class PlatformSupport {
    */
   public static void require(boolean tokenizes) {
     missingMaths()
-        .ifPresent(
-            why -> {
-              throw UserErrorException.failed(why);
-            });
+        .ifPresent(why -> {
+          throw UserErrorException.failed(why);
+        });
     if (tokenizes) {
       TokenizerLibrary.load();
     }

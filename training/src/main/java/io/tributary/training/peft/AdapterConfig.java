@@ -66,18 +66,17 @@ public final class AdapterConfig {
     }
     config
         .keys()
-        .forEachEntry(
-            (key, value) -> {
-              boolean off =
-                  value.isNull()
-                      || (value.isBoolean() && !value.asBoolean())
-                      || (value.isContainerNode() && value.isEmpty());
-              if (!off
-                  && !KNOWN.contains(key)
-                  && !(key.equals("layer_replication") && bringsItsBlock(directory))) {
-                throw config.refused(key, "such an adapter is not merged here: " + ADVICE);
-              }
-            });
+        .forEachEntry((key, value) -> {
+          boolean off =
+              value.isNull()
+                  || (value.isBoolean() && !value.asBoolean())
+                  || (value.isContainerNode() && value.isEmpty());
+          if (!off
+              && !KNOWN.contains(key)
+              && !(key.equals("layer_replication") && bringsItsBlock(directory))) {
+            throw config.refused(key, "such an adapter is not merged here: " + ADVICE);
+          }
+        });
     if (!PLAIN_STARTS.contains(config.keys().path("init_lora_weights").asText("true"))) {
       throw config.refused(
           "init_lora_weights", "such an adapter belongs to a changed base: " + ADVICE);

@@ -74,10 +74,9 @@ public final class AdapterMerge {
       BaseModel.objectionToSize(
               adapter.base() + ", merged into float32,",
               tensors.values().stream().mapToLong(LazyTensor::bytes).sum())
-          .ifPresent(
-              why -> {
-                throw UserErrorException.usage(why);
-              });
+          .ifPresent(why -> {
+            throw UserErrorException.usage(why);
+          });
       if (base.readsImages() ? tensors.containsKey("classifier.weight") : adapter.classifies()) {
         describeHead(adapter, tensors, classes, config, base.readsImages());
       }
@@ -148,14 +147,13 @@ public final class AdapterMerge {
             .map(tensors::get)
             .filter(Objects::nonNull)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    Malformed.unsupported(
-                        adapter.weights(),
-                        "task_type is "
-                            + adapter.task()
-                            + " but there is no tensor classifier.weight or score.weight: "
-                            + AdapterConfig.ADVICE))
+            .orElseThrow(() ->
+                Malformed.unsupported(
+                    adapter.weights(),
+                    "task_type is "
+                        + adapter.task()
+                        + " but there is no tensor classifier.weight or score.weight: "
+                        + AdapterConfig.ADVICE))
             .rows();
     String ending =
         images

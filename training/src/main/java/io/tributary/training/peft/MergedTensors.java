@@ -54,18 +54,17 @@ final class MergedTensors {
     this.adapter = adapter;
     this.config = config;
     base.tensors()
-        .forEach(
-            (name, tensor) -> {
-              if (tensor.type().readable()
-                  || !name.matches(
-                      ".*(_ids|\\.bias|masked_bias)")) { // no weights, but positions and masks
-                merged.put(
-                    name.replace("LayerNorm.gamma", "LayerNorm.weight")
-                        .replace("LayerNorm.beta", "LayerNorm.bias"),
-                    LazyTensor.stored(base, name));
-                roots.add(root(name));
-              }
-            });
+        .forEach((name, tensor) -> {
+          if (tensor.type().readable()
+              || !name.matches(
+                  ".*(_ids|\\.bias|masked_bias)")) { // no weights, but positions and masks
+            merged.put(
+                name.replace("LayerNorm.gamma", "LayerNorm.weight")
+                    .replace("LayerNorm.beta", "LayerNorm.bias"),
+                LazyTensor.stored(base, name));
+            roots.add(root(name));
+          }
+        });
     Map<String, String> storedModules = renamedModules();
     for (String name : changes.tensors().keySet()) {
       LazyTensor change = LazyTensor.stored(changes, name);
@@ -90,10 +89,8 @@ final class MergedTensors {
     // says.
     boolean gpt = config.path("model_type").asText().matches("gpt2|openai-gpt");
     modules(".lora_A.weight")
-        .forEach(
-            module ->
-                addLora(
-                    module, ".lora_%s.weight", gpt && module.matches(".*\\.(c_attn|c_proj|c_fc)")));
+        .forEach(module ->
+            addLora(module, ".lora_%s.weight", gpt && module.matches(".*\\.(c_attn|c_proj|c_fc)")));
     modules(".lora_embedding_A").forEach(module -> addLora(module, ".lora_embedding_%s", true));
     if (!unused.isEmpty()) {
       throw refused(unused.firstKey(), "is of a kind that is not merged here");
@@ -109,9 +106,8 @@ final class MergedTensors {
         ? Map.of()
         : merged.keySet().stream()
             .filter(name -> name.contains(".layer."))
-            .map(
-                name ->
-                    (name.startsWith(prefix) ? name : prefix + name).replaceFirst("\\.\\w+$", ""))
+            .map(name ->
+                (name.startsWith(prefix) ? name : prefix + name).replaceFirst("\\.\\w+$", ""))
             .distinct()
             .collect(Collectors.toMap(VisionTensors::renamed, module -> module));
   }

@@ -98,18 +98,17 @@ final class CpuKernels {
                       ? product(in.get(2), true, a, false, out.get(1))
                       : product(a, true, in.get(2), false, out.get(1)));
       int matrices = (int) (a.size(0) * a.size(1));
-      return Optional.of(
-          () ->
-              ComputeThreads.splitRows(
-                  matrices,
-                  (int) (a.length() / matrices),
-                  (from, to) -> {
-                    for (int matrix = from; matrix < to; matrix++) {
-                      for (IntConsumer product : products) {
-                        product.accept(matrix);
-                      }
-                    }
-                  }));
+      return Optional.of(() ->
+          ComputeThreads.splitRows(
+              matrices,
+              (int) (a.length() / matrices),
+              (from, to) -> {
+                for (int matrix = from; matrix < to; matrix++) {
+                  for (IntConsumer product : products) {
+                    product.accept(matrix);
+                  }
+                }
+              }));
     }
 
     private static IntConsumer product(

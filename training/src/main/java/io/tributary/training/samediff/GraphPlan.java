@@ -85,13 +85,12 @@ public final class GraphPlan implements AutoCloseable {
       // A wanted value that is a view, or another value's gradient passed on, is copied out.
       stageOutputs
           .get(stage)
-          .forEach(
-              (name, target) -> {
-                INDArray value = arrays.get(name);
-                if (value != target) {
-                  calls.add(() -> target.assign(value));
-                }
-              });
+          .forEach((name, target) -> {
+            INDArray value = arrays.get(name);
+            if (value != target) {
+              calls.add(() -> target.assign(value));
+            }
+          });
       stages.add(calls);
     }
   }

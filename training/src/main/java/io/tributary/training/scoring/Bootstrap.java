@@ -51,18 +51,17 @@ public final class Bootstrap {
       resampled.addAll(statistics.apply(block));
     }
     Map<Metric, Estimate> estimates = new EnumMap<>(Metric.class);
-    values.forEach(
-        (metric, value) -> {
-          if (Double.isFinite(value)) {
-            estimates.put(
-                metric,
-                new Estimate(
-                    value,
-                    interval(
-                        resampled.stream()
-                            .mapToDouble(each -> each.getOrDefault(metric, Double.NaN)))));
-          }
-        });
+    values.forEach((metric, value) -> {
+      if (Double.isFinite(value)) {
+        estimates.put(
+            metric,
+            new Estimate(
+                value,
+                interval(
+                    resampled.stream()
+                        .mapToDouble(each -> each.getOrDefault(metric, Double.NaN)))));
+      }
+    });
     return estimates;
   }
 

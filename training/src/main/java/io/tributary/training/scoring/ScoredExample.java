@@ -128,13 +128,12 @@ public sealed interface ScoredExample {
           targets,
           matches.isEmpty() ? 0 : matches.get(matches.size() - 1),
           IntStream.range(0, matches.size() / 3)
-              .mapToObj(
-                  type ->
-                      new Count(
-                          type,
-                          matches.get(3 * type),
-                          matches.get(3 * type + 1),
-                          matches.get(3 * type + 2)))
+              .mapToObj(type ->
+                  new Count(
+                      type,
+                      matches.get(3 * type),
+                      matches.get(3 * type + 1),
+                      matches.get(3 * type + 2)))
               .filter(count -> count.expected() + count.predicted() > 0)
               .toList(),
           new float[0]);

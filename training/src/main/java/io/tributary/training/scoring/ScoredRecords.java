@@ -39,10 +39,8 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     return new ScoredRecords(
         objective,
         LongStream.range(0, count)
-            .mapToObj(
-                i ->
-                    all.subList(
-                        (int) (i * all.size() / count), (int) ((i + 1) * all.size() / count)))
+            .mapToObj(i ->
+                all.subList((int) (i * all.size() / count), (int) ((i + 1) * all.size() / count)))
             .toList());
   }
 
@@ -53,12 +51,11 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
         : new ScoredRecords(
             objective,
             records.stream()
-                .map(
-                    record ->
-                        record.stream()
-                            .<ScoredExample>map(
-                                each -> ((ScoredExample.Found) each).at(threshold.get()))
-                            .toList())
+                .map(record ->
+                    record.stream()
+                        .<ScoredExample>map(
+                            each -> ((ScoredExample.Found) each).at(threshold.get()))
+                        .toList())
                 .toList());
   }
 
@@ -213,12 +210,11 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
     int first = objective == Objective.CLASSIFICATION ? ClassCounts.firstRanked(types) : 0;
     examples()
         .filter(ScoredExample::isRanked)
-        .forEach(
-            example -> {
-              for (int type = first; type < types; type++) {
-                (example.expects(type) ? cases : others).add(example.logOdds(type));
-              }
-            });
+        .forEach(example -> {
+          for (int type = first; type < types; type++) {
+            (example.expects(type) ? cases : others).add(example.logOdds(type));
+          }
+        });
     return Ranking.of(others.build().toArray(), cases.build().toArray());
   }
 

@@ -461,12 +461,11 @@ final class TableNetwork {
       int channels = from.channels();
       corners =
           IntStream.range(0, width)
-              .map(
-                  i ->
-                      (i / channels / to.width() * from.width() + i / channels % to.width())
-                              * side
-                              * channels
-                          + i % channels)
+              .map(i ->
+                  (i / channels / to.width() * from.width() + i / channels % to.width())
+                          * side
+                          * channels
+                      + i % channels)
               .toArray();
       offsets =
           IntStream.range(0, side * side)

@@ -180,17 +180,14 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     // The library counts code points.
     int[] indices =
         IntStream.rangeClosed(0, text.length())
-            .filter(
-                at ->
-                    at == 0
-                        || at == text.length()
-                        || !Character.isSurrogatePair(text.charAt(at - 1), text.charAt(at)))
+            .filter(at ->
+                at == 0
+                    || at == text.length()
+                    || !Character.isSurrogatePair(text.charAt(at - 1), text.charAt(at)))
             .toArray();
     return IntStream.range(0, ids.length)
-        .mapToObj(
-            i ->
-                new LocatedToken(
-                    ids[i], indices[tokens.get(i).start()], indices[tokens.get(i).end()]))
+        .mapToObj(i ->
+            new LocatedToken(ids[i], indices[tokens.get(i).start()], indices[tokens.get(i).end()]))
         .toList();
   }
 

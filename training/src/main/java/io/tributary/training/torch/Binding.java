@@ -40,16 +40,15 @@ record Binding(
         String theirs = checkpoint.family().inClass(part.theirs());
         layout
             .find(part.ours())
-            .ifPresent(
-                tensor ->
-                    all.add(
-                        of(
-                            model,
-                            tensor,
-                            theirs,
-                            part.firstColumn(),
-                            part.columns(),
-                            part.form() == Checkpoint.Form.TRANSPOSED)));
+            .ifPresent(tensor ->
+                all.add(
+                    of(
+                        model,
+                        tensor,
+                        theirs,
+                        part.firstColumn(),
+                        part.columns(),
+                        part.form() == Checkpoint.Form.TRANSPOSED)));
         // Where we fuse matrices that transformers keeps apart, they share A, and each has its
         // columns of B.
         layout
@@ -57,16 +56,15 @@ record Binding(
             .ifPresent(down -> all.add(whole(model, down, ModelTensors.loraDown(layer(theirs)))));
         layout
             .find(ModelTensors.loraUp(layer(part.ours())))
-            .ifPresent(
-                up ->
-                    all.add(
-                        of(
-                            model,
-                            up,
-                            ModelTensors.loraUp(layer(theirs)),
-                            part.firstColumn(),
-                            part.columns(),
-                            true)));
+            .ifPresent(up ->
+                all.add(
+                    of(
+                        model,
+                        up,
+                        ModelTensors.loraUp(layer(theirs)),
+                        part.firstColumn(),
+                        part.columns(),
+                        true)));
       }
     }
     for (String name : List.of(ModelTensors.EMBEDDING_ROWS, ModelTensors.HEAD_ROWS)) {

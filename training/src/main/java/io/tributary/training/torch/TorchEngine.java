@@ -224,11 +224,9 @@ public final class TorchEngine implements HeadEncoder {
   private List<Example> examples(TokenBatch batch, int first, IntUnaryOperator target) {
     return IntStream.range(first, Math.min(batch.sequences(), first + requestSize(batch)))
         .mapToObj(sequence -> example(batch, sequence, target))
-        .filter(
-            each ->
-                each.tokens().length > 0
-                    && IntStream.of(each.targets())
-                        .anyMatch(wanted -> wanted != TokenBatch.NO_TARGET))
+        .filter(each ->
+            each.tokens().length > 0
+                && IntStream.of(each.targets()).anyMatch(wanted -> wanted != TokenBatch.NO_TARGET))
         .toList();
   }
 

@@ -57,12 +57,11 @@ final class TorchProcess implements AutoCloseable {
         new CompletableFuture<Boolean>()
             .completeOnTimeout(false, silenceMillis, TimeUnit.MILLISECONDS);
     var unusedWatch =
-        answered.thenAccept(
-            inTime -> {
-              if (!inTime) {
-                close();
-              }
-            });
+        answered.thenAccept(inTime -> {
+          if (!inTime) {
+            close();
+          }
+        });
     try {
       OutputStream out = process.getOutputStream();
       out.write(

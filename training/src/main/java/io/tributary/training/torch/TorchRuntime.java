@@ -144,12 +144,11 @@ public final class TorchRuntime implements AutoCloseable {
       return;
     }
     CompletableFuture.delayedExecutor(IDLE_SECONDS, TimeUnit.SECONDS)
-        .execute(
-            () -> {
-              if (idle.compareAndSet(wait, null)) {
-                process.close();
-              }
-            });
+        .execute(() -> {
+          if (idle.compareAndSet(wait, null)) {
+            process.close();
+          }
+        });
   }
 
   /** The answer, unless it is a refusal. */

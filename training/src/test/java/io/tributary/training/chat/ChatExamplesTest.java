@@ -38,12 +38,11 @@ class ChatExamplesTest {
   private ChatExamples examples(int context, List<List<Message>> conversations) throws IOException {
     String added =
         IntStream.range(0, 3)
-            .mapToObj(
-                i ->
+            .mapToObj(i ->
 """
 {"id": %d, "content": "<%s>", "special": true, "single_word": false, "lstrip": false, "rstrip": false, "normalized": false}
 """
-                        .formatted(OPEN + i, List.of("open", "close", "stop").get(i)))
+                    .formatted(OPEN + i, List.of("open", "close", "stop").get(i)))
             .collect(Collectors.joining(",", "[", "]"));
     ObjectNode words = Json.MAPPER.readValue(ByteVocabulary.file(), ObjectNode.class);
     words.set("added_tokens", Json.MAPPER.readTree(added));
@@ -60,10 +59,9 @@ class ChatExamplesTest {
           new EncodedRecords(
               "",
               conversations.stream()
-                  .map(
-                      each ->
-                          new EncodedRecords.Input(
-                              1, () -> ChatExamples.encode(each, encoder, context)))
+                  .map(each ->
+                      new EncodedRecords.Input(
+                          1, () -> ChatExamples.encode(each, encoder, context)))
                   .iterator(),
               0),
           conversations::get,
@@ -120,10 +118,9 @@ class ChatExamplesTest {
     assertThat(split.trainingCount() + split.heldOut().count()).isEqualTo(2);
     List<Integer> filled = new ArrayList<>();
     IntStream.range(0, 5)
-        .forEach(
-            i ->
-                examples.fill(
-                    i, true, new SplittableRandom(1), new TokenBatch(1, 11), () -> filled.add(i)));
+        .forEach(i ->
+            examples.fill(
+                i, true, new SplittableRandom(1), new TokenBatch(1, 11), () -> filled.add(i)));
     assertThat(filled).containsExactly(0, 1);
   }
 

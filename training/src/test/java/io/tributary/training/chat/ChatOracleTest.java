@@ -82,17 +82,14 @@ class ChatOracleTest {
         cases
             .get("conversations")
             .valueStream()
-            .map(
-                messages ->
-                    messages
-                        .valueStream()
-                        .map(
-                            each ->
-                                Message.of(
-                                    Role.valueOf(
-                                        each.get("role").asText().toUpperCase(Locale.ROOT)),
-                                    each.get("content").asText()))
-                        .toList())
+            .map(messages ->
+                messages
+                    .valueStream()
+                    .map(each ->
+                        Message.of(
+                            Role.valueOf(each.get("role").asText().toUpperCase(Locale.ROOT)),
+                            each.get("content").asText()))
+                    .toList())
             .toList();
   }
 
@@ -100,44 +97,42 @@ class ChatOracleTest {
   void everyTemplateIsReproducedExactlyOrRefused() {
     SoftAssertions softly = new SoftAssertions();
     Map<String, ChatFormat> derived = new TreeMap<>();
-    templates.forEachEntry(
-        (name, expected) -> {
-          try {
-            derived.put(name, FormatDerivation.of(expected.get("template").asText(), TOKENS));
-          } catch (TemplateException e) {
-            System.out.println(name + " is refused: " + e.getMessage());
-          }
-        });
+    templates.forEachEntry((name, expected) -> {
+      try {
+        derived.put(name, FormatDerivation.of(expected.get("template").asText(), TOKENS));
+      } catch (TemplateException e) {
+        System.out.println(name + " is refused: " + e.getMessage());
+      }
+    });
     System.out.println(
         derived.size() + " of " + templates.size() + " are reproduced: " + derived.keySet());
-    derived.forEach(
-        (name, format) -> {
-          if (format.thinking() != null) {
-            compareThinking(softly, name, format);
-            return;
-          }
-          TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
-          for (int i : written(format)) {
-            List<Message> messages = conversations.get(i);
-            softly
-                .assertThat(ChatText.of(format, messages).text())
-                .as("%s %d", name, i)
-                .isEqualTo(templates.get(name).get("texts").get(i).asText())
-                .isEqualTo(exported.text(messages));
-            if (messages.get(messages.size() - 1).role() == Role.USER) {
-              softly
-                  .assertThat(ChatText.prompt(format, messages, false).text())
-                  .as("%s %d", name, i)
-                  .isEqualTo(
-                      templates
-                          .get(name)
-                          .get(format.reasoning() ? "unthinking" : "prompts")
-                          .get(i)
-                          .asText())
-                  .isEqualTo(exported.prompt(messages, false));
-            }
-          }
-        });
+    derived.forEach((name, format) -> {
+      if (format.thinking() != null) {
+        compareThinking(softly, name, format);
+        return;
+      }
+      TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
+      for (int i : written(format)) {
+        List<Message> messages = conversations.get(i);
+        softly
+            .assertThat(ChatText.of(format, messages).text())
+            .as("%s %d", name, i)
+            .isEqualTo(templates.get(name).get("texts").get(i).asText())
+            .isEqualTo(exported.text(messages));
+        if (messages.get(messages.size() - 1).role() == Role.USER) {
+          softly
+              .assertThat(ChatText.prompt(format, messages, false).text())
+              .as("%s %d", name, i)
+              .isEqualTo(
+                  templates
+                      .get(name)
+                      .get(format.reasoning() ? "unthinking" : "prompts")
+                      .get(i)
+                      .asText())
+              .isEqualTo(exported.prompt(messages, false));
+        }
+      }
+    });
     softly.assertAll();
     assertThat(derived).containsKeys("gemma", "mistral_v3", "phi3", "llama3");
     for (String name :
@@ -195,24 +190,22 @@ class ChatOracleTest {
     JsonNode cases = Json.MAPPER.readTree(directory.resolve(name + ".targets").toFile());
     assertThat(cases).hasSize(2);
     try (ChatEncoder encoder = ChatEncoder.toTalk(model(name, ""), directory)) {
-      cases.forEachEntry(
-          (answer, expected) -> {
-            Message question = Message.of(Role.USER, "Why?");
-            ChatTokens ours =
-                encoder.written(List.of(question, Message.of(Role.ASSISTANT, answer)));
-            assertThat(Json.of(ours.ids())).isEqualTo(expected.get("input_ids").toString());
-            // Their mask goes on behind the end of the turn, and may cover an empty think block.
-            int first =
-                answer.contains("</think>") ? 0 : encoder.prompt(List.of(question), false).length;
-            int end = IntStream.of(ours.ids()).boxed().toList().lastIndexOf(encoder.endOfTurn());
-            assertThat(ours.targets().stream().toArray())
-                .as(answer)
-                .isNotEmpty()
-                .isEqualTo(
-                    IntStream.rangeClosed(first, end)
-                        .filter(i -> expected.get("assistant_masks").get(i).asInt() == 1)
-                        .toArray());
-          });
+      cases.forEachEntry((answer, expected) -> {
+        Message question = Message.of(Role.USER, "Why?");
+        ChatTokens ours = encoder.written(List.of(question, Message.of(Role.ASSISTANT, answer)));
+        assertThat(Json.of(ours.ids())).isEqualTo(expected.get("input_ids").toString());
+        // Their mask goes on behind the end of the turn, and may cover an empty think block.
+        int first =
+            answer.contains("</think>") ? 0 : encoder.prompt(List.of(question), false).length;
+        int end = IntStream.of(ours.ids()).boxed().toList().lastIndexOf(encoder.endOfTurn());
+        assertThat(ours.targets().stream().toArray())
+            .as(answer)
+            .isNotEmpty()
+            .isEqualTo(
+                IntStream.rangeClosed(first, end)
+                    .filter(i -> expected.get("assistant_masks").get(i).asInt() == 1)
+                    .toArray());
+      });
     }
   }
 

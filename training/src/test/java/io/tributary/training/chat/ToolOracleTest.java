@@ -57,14 +57,13 @@ class ToolOracleTest {
     return Message.withTools(
         one.get("messages")
             .valueStream()
-            .map(
-                each ->
-                    new Message(
-                        Role.valueOf(each.get("role").asText().toUpperCase(Locale.ROOT)),
-                        each.get("content").asText(),
-                        true,
-                        each.path("tool_calls").valueStream().map(ToolCall::of).toList(),
-                        List.of()))
+            .map(each ->
+                new Message(
+                    Role.valueOf(each.get("role").asText().toUpperCase(Locale.ROOT)),
+                    each.get("content").asText(),
+                    true,
+                    each.path("tool_calls").valueStream().map(ToolCall::of).toList(),
+                    List.of()))
             .toList(),
         Tool.listOf(oracle.get("tools")));
   }

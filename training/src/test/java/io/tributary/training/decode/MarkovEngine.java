@@ -26,14 +26,13 @@ final class MarkovEngine implements DecodingEngine {
   /** Logits of a matrix of probabilities. */
   static float[][] logarithms(double[][] probabilities) {
     return Arrays.stream(probabilities)
-        .map(
-            row -> {
-              float[] logs = new float[row.length];
-              for (int i = 0; i < row.length; i++) {
-                logs[i] = (float) Math.log(row[i]);
-              }
-              return logs;
-            })
+        .map(row -> {
+          float[] logs = new float[row.length];
+          for (int i = 0; i < row.length; i++) {
+            logs[i] = (float) Math.log(row[i]);
+          }
+          return logs;
+        })
         .toArray(float[][]::new);
   }
 

@@ -117,10 +117,8 @@ class TextGeneratorTest {
         .hasMessageContaining("prompts times beams is 0");
     assertThatThrownBy(() -> GenerationSettings.of(SamplingSettings.greedy(), 0))
         .hasMessageContaining("max-tokens is 0");
-    assertThatThrownBy(
-            () ->
-                new TextGenerator(
-                    CONFIG, new float[3], new ByteText(256), DecodingEngines.uncached()))
+    assertThatThrownBy(() ->
+            new TextGenerator(CONFIG, new float[3], new ByteText(256), DecodingEngines.uncached()))
         .hasMessageContaining("parameters have 3 values");
   }
 

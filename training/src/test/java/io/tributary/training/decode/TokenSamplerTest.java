@@ -160,14 +160,13 @@ class TokenSamplerTest {
         .array(Float[].class)
         .ofMinSize(1)
         .ofMaxSize(40)
-        .map(
-            boxed -> {
-              float[] row = new float[boxed.length];
-              for (int i = 0; i < row.length; i++) {
-                row[i] = boxed[i];
-              }
-              return row;
-            });
+        .map(boxed -> {
+          float[] row = new float[boxed.length];
+          for (int i = 0; i < row.length; i++) {
+            row[i] = boxed[i];
+          }
+          return row;
+        });
   }
 
   @Test

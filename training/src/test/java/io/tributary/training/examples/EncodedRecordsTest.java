@@ -28,17 +28,16 @@ class EncodedRecordsTest {
     work.keepIn(run);
     Iterator<EncodedRecords.Input> inputs =
         IntStream.range(0, RECORDS)
-            .mapToObj(
-                n ->
-                    new EncodedRecords.Input(
-                        EncodedRecords.BLOCK_CHARS / 10,
-                        () -> {
-                          if (n == failing) {
-                            throw new CancellationException();
-                          }
-                          encoded.incrementAndGet();
-                          return IntStream.range(0, n).toArray();
-                        }))
+            .mapToObj(n ->
+                new EncodedRecords.Input(
+                    EncodedRecords.BLOCK_CHARS / 10,
+                    () -> {
+                      if (n == failing) {
+                        throw new CancellationException();
+                      }
+                      encoded.incrementAndGet();
+                      return IntStream.range(0, n).toArray();
+                    }))
             .iterator();
     try {
       return new WorkScope(work, "", () -> 0, () -> "data")

@@ -180,12 +180,11 @@ class LlamaCppTest {
     float[] rounded = weights.clone();
     config.layout().tensors().stream()
         .filter(tensor -> tensor.shape().size() == 2)
-        .forEach(
-            tensor -> {
-              for (int i = (int) tensor.offset(); i < tensor.end(); i++) {
-                rounded[i] = Float16.rounded(rounded[i]);
-              }
-            });
+        .forEach(tensor -> {
+          for (int i = (int) tensor.offset(); i < tensor.end(); i++) {
+            rounded[i] = Float16.rounded(rounded[i]);
+          }
+        });
     return rounded;
   }
 

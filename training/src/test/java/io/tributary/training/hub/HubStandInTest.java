@@ -152,11 +152,11 @@ class HubStandInTest extends HubFixture {
     assertThat(
             python(
                 """
-        import hashlib
-        file = hub.hf_hub_download('acme/tiny', 'model.safetensors', local_files_only=True)
-        assert hashlib.sha256(open(file, 'rb').read()).hexdigest() == '%s'
-        assert not hub.scan_cache_dir().warnings
-        """
+                import hashlib
+                file = hub.hf_hub_download('acme/tiny', 'model.safetensors', local_files_only=True)
+                assert hashlib.sha256(open(file, 'rb').read()).hexdigest() == '%s'
+                assert not hub.scan_cache_dir().warnings
+                """
                     .formatted(Sha256.hex(server.weights))))
         .isTrue();
   }

@@ -91,13 +91,12 @@ class AdapterBaseTest {
     assertThat(peft.waitFor()).as("%s", said).isZero();
     JsonNode cases = Json.MAPPER.readTree(directory.resolve("logits.json").toFile());
     assertThat(cases).hasSize(12);
-    cases.forEachEntry(
-        (name, expected) ->
-            assertThat(
-                    firstLogits(
-                        job(name, name.equals("classes") ? ", data: {classes: [x, y, z]}" : "")))
-                .as(name)
-                .containsExactly(Json.MAPPER.convertValue(expected, float[].class), within(1e-4f)));
+    cases.forEachEntry((name, expected) ->
+        assertThat(
+                firstLogits(
+                    job(name, name.equals("classes") ? ", data: {classes: [x, y, z]}" : "")))
+            .as(name)
+            .containsExactly(Json.MAPPER.convertValue(expected, float[].class), within(1e-4f)));
   }
 
   @ParameterizedTest
@@ -164,12 +163,9 @@ class AdapterBaseTest {
   void anAdapterFromTheHubReachesNoLocalModel() throws IOException {
     Path local = TinyCheckpoints.write("llama", directory.resolve("private"));
     Path adapter = adapter(local.toString(), "", QUERY, 16);
-    assertThatThrownBy(
-            () ->
-                JobFiles.fromUntrustedYaml(
-                    "{name: a, rounds: 1, model: {from: '%s'}}".formatted(adapter),
-                    "form",
-                    () -> 2))
+    assertThatThrownBy(() ->
+            JobFiles.fromUntrustedYaml(
+                "{name: a, rounds: 1, model: {from: '%s'}}".formatted(adapter), "form", () -> 2))
         .hasMessageContaining("no name on the Hugging Face hub");
     Path fetched = Files.move(adapter, directory.resolve("fetched"));
     AdapterBase.Fetcher hub = (name, revision) -> new Snapshot(name, "a".repeat(40), fetched);

@@ -170,11 +170,10 @@ class HeadPoolingTest {
             "is no encoder",
             "decoder, head: {prior: [0.2, 0.3, 0.5]}",
             "has no bias")
-        .forEach(
-            (from, words) ->
-                assertThatThrownBy(() -> model(from, CLASSES))
-                    .isInstanceOf(UserErrorException.class)
-                    .hasMessageContaining(words));
+        .forEach((from, words) ->
+            assertThatThrownBy(() -> model(from, CLASSES))
+                .isInstanceOf(UserErrorException.class)
+                .hasMessageContaining(words));
     assertThatThrownBy(() -> model("m, head: {pooling: mean}", "data: {entities: [PER]}"))
         .hasMessageContaining("every token");
   }

@@ -136,16 +136,16 @@ class LlamaRelativesTest {
       delimiter = '|',
       textBlock =
           """
-    gemma3_text | final_logit_softcapping     | 30
-    gemma3_text | use_bidirectional_attention | true
-    gemma3_text | hidden_activation           | "gelu"
-    gemma3_text | layer_types                 | ["full_attention", "sliding_attention"]
-    gemma3_text | rope_parameters             | {"rope_theta": 5}
-    mistral     | layer_types                 | ["full_attention", "sliding_attention"]
-    smollm3     | no_rope_layers              | [0, 1]
-    smollm3     | use_sliding_window          | true
-    granite     | attention_bias              | true
-    """)
+          gemma3_text | final_logit_softcapping     | 30
+          gemma3_text | use_bidirectional_attention | true
+          gemma3_text | hidden_activation           | "gelu"
+          gemma3_text | layer_types                 | ["full_attention", "sliding_attention"]
+          gemma3_text | rope_parameters             | {"rope_theta": 5}
+          mistral     | layer_types                 | ["full_attention", "sliding_attention"]
+          smollm3     | no_rope_layers              | [0, 1]
+          smollm3     | use_sliding_window          | true
+          granite     | attention_bias              | true
+          """)
   void theBuiltInEngineRefusesAVariantByItsKey(
       String type, String key, String value, @TempDir Path own) throws IOException {
     Path files = FamilyCheckpoints.write(type, 2, own.resolve(type));

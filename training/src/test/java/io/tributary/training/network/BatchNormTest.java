@@ -37,10 +37,9 @@ class BatchNormTest {
         new ExternalConfig(
                 "a".repeat(64),
                 program.tensors(1).stream()
-                    .map(
-                        t ->
-                            new ExternalConfig.Tensor(
-                                t.name(), t.shape(), ExternalConfig.Start.ONES, null, null))
+                    .map(t ->
+                        new ExternalConfig.Tensor(
+                            t.name(), t.shape(), ExternalConfig.Start.ONES, null, null))
                     .toList())
             .layout();
     assertThat(layout.tensors())

@@ -159,12 +159,11 @@ class NetworkTaskTest {
   @Test
   void takesAUsersOwnIteratorApart() {
     NetworkExamples supplied =
-        NetworkExamples.ofMultiDataSets(
-            () ->
-                java.util.List.of(
-                        EXAMPLES.batch(IntStream.range(0, 25).toArray()),
-                        EXAMPLES.batch(IntStream.range(25, SmallNetworks.ROWS).toArray()))
-                    .iterator());
+        NetworkExamples.ofMultiDataSets(() ->
+            java.util.List.of(
+                    EXAMPLES.batch(IntStream.range(0, 25).toArray()),
+                    EXAMPLES.batch(IntStream.range(25, SmallNetworks.ROWS).toArray()))
+                .iterator());
     assertThat(supplied.count()).isEqualTo(SmallNetworks.ROWS);
     int[] chosen = {3, 40, 7};
     assertThat(supplied.batch(chosen).getFeatures(0))

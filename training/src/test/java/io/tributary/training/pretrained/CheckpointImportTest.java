@@ -67,12 +67,11 @@ class CheckpointImportTest {
     Map<String, FloatBuffer> all = new TreeMap<>();
     try (TensorFile file = SourceFiles.in(model).tensors()) {
       file.tensors()
-          .forEach(
-              (name, tensor) -> {
-                float[] values = new float[(int) tensor.size()];
-                file.readValues(name, 0, values, values.length);
-                all.put(name, FloatBuffer.wrap(values));
-              });
+          .forEach((name, tensor) -> {
+            float[] values = new float[(int) tensor.size()];
+            file.readValues(name, 0, values, values.length);
+            all.put(name, FloatBuffer.wrap(values));
+          });
     }
     return all;
   }
@@ -133,10 +132,9 @@ class CheckpointImportTest {
         source(
             HuggingFaceFiles.bert("roberta.", "weight", "bias"),
             HuggingFaceFiles.BERT.replace("bert", "roberta").replace("id\":0", "id\":1"));
-    assertThatThrownBy(
-            () ->
-                source.write(
-                    directory.resolve("ours"), new ImportOptions(null, null, null, 9, false, 1)))
+    assertThatThrownBy(() ->
+            source.write(
+                directory.resolve("ours"), new ImportOptions(null, null, null, 9, false, 1)))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("8 positions");
     assertThat(tensors(exported(imported(source)))).isEqualTo(tensors(source.from()));
@@ -148,10 +146,10 @@ class CheckpointImportTest {
         source(
                 HuggingFaceFiles.llama(),
                 """
-    {"model_type":"llama","vocab_size":128256,"hidden_size":3072,"num_hidden_layers":28,
-     "num_attention_heads":24,"num_key_value_heads":8,"intermediate_size":8192,
-     "max_position_embeddings":131072}
-    """)
+                {"model_type":"llama","vocab_size":128256,"hidden_size":3072,"num_hidden_layers":28,
+                 "num_attention_heads":24,"num_key_value_heads":8,"intermediate_size":8192,
+                 "max_position_embeddings":131072}
+                """)
             .from();
     try (Checkpoint checkpoint = new Checkpoint(SourceFiles.in(llama3b))) {
       TransformerConfig model =

@@ -202,28 +202,27 @@ public final class FamilyCheckpoints {
     Random random = new Random(1);
     ByteBuffer data = ByteBuffer.allocate(1 << 20).order(ByteOrder.LITTLE_ENDIAN);
     Map<String, Object> header = new LinkedHashMap<>();
-    shapes.forEach(
-        (name, shape) -> {
-          int start = data.position();
-          double mean = shape.size() == 1 && name.endsWith("weight") ? 1 : 0; // a norm's gain
-          for (int i = shape.stream().reduce(1, (a, b) -> a * b); i > 0; i--) {
-            int bits = Float.floatToIntBits((float) (mean + 0.2 * random.nextGaussian()));
-            if (bfloat16) {
-              data.putShort((short) (bits >> 16));
-            } else {
-              data.putInt(bits);
-            }
-          }
-          header.put(
-              name,
-              Map.of(
-                  "dtype",
-                  bfloat16 ? "BF16" : "F32",
-                  "shape",
-                  shape,
-                  "data_offsets",
-                  List.of(start, data.position())));
-        });
+    shapes.forEach((name, shape) -> {
+      int start = data.position();
+      double mean = shape.size() == 1 && name.endsWith("weight") ? 1 : 0; // a norm's gain
+      for (int i = shape.stream().reduce(1, (a, b) -> a * b); i > 0; i--) {
+        int bits = Float.floatToIntBits((float) (mean + 0.2 * random.nextGaussian()));
+        if (bfloat16) {
+          data.putShort((short) (bits >> 16));
+        } else {
+          data.putInt(bits);
+        }
+      }
+      header.put(
+          name,
+          Map.of(
+              "dtype",
+              bfloat16 ? "BF16" : "F32",
+              "shape",
+              shape,
+              "data_offsets",
+              List.of(start, data.position())));
+    });
     byte[] text = Json.of(header).getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(Long.BYTES + text.length + data.position())
         .order(ByteOrder.LITTLE_ENDIAN)

@@ -226,11 +226,10 @@ class ModelFromTest {
             "unknown key model.tuning.lora_alpha: the key is model.tuning.alpha",
             "from: m, tuning: {rnak: 2}",
             "model.tuning.rank")
-        .forEach(
-            (keys, words) ->
-                assertThatThrownBy(() -> job(keys, ""))
-                    .isInstanceOf(UserErrorException.class)
-                    .hasMessageContaining(words));
+        .forEach((keys, words) ->
+            assertThatThrownBy(() -> job(keys, ""))
+                .isInstanceOf(UserErrorException.class)
+                .hasMessageContaining(words));
     Path weights = model.resolve("model.safetensors");
     Files.write(weights, Arrays.copyOf(Files.readAllBytes(weights), 5_000));
     assertThatThrownBy(() -> job("from: m", ""))

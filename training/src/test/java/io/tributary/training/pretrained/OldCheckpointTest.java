@@ -48,12 +48,11 @@ class OldCheckpointTest {
     Map<String, float[]> all = new TreeMap<>();
     try (file) {
       file.tensors()
-          .forEach(
-              (name, tensor) -> {
-                float[] values = new float[(int) tensor.size()];
-                file.readValues(name, 0, values, values.length);
-                all.put(name, values);
-              });
+          .forEach((name, tensor) -> {
+            float[] values = new float[(int) tensor.size()];
+            file.readValues(name, 0, values, values.length);
+            all.put(name, values);
+          });
     }
     return all;
   }
@@ -63,14 +62,13 @@ class OldCheckpointTest {
     TorchWriter writer = new TorchWriter(TorchWriter.Format.LEGACY);
     try (TensorFile file = WeightFormat.open(from)) {
       values(WeightFormat.open(from))
-          .forEach(
-              (name, values) -> {
-                List<Long> shape = file.shape(name).orElseThrow();
-                List<Long> strides = shape.size() == 1 ? List.of(1L) : List.of(shape.get(1), 1L);
-                if (which.test(name)) {
-                  writer.floats(values).tensor(name, 0, shape, strides);
-                }
-              });
+          .forEach((name, values) -> {
+            List<Long> shape = file.shape(name).orElseThrow();
+            List<Long> strides = shape.size() == 1 ? List.of(1L) : List.of(shape.get(1), 1L);
+            if (which.test(name)) {
+              writer.floats(values).tensor(name, 0, shape, strides);
+            }
+          });
     }
     Files.write(to, writer.bytes());
   }

@@ -78,19 +78,18 @@ public final class TorchWriter {
     boolean wide = format == Format.ZIP_64;
     Bytes file = new Bytes();
     Bytes directory = new Bytes();
-    entries.forEach(
-        (name, content) -> {
-          long size = wide ? -1 : content.length;
-          directory.text("PK\1\2").raw(new byte[16]).number(size, 4).number(size, 4);
-          directory.number(name.length(), 2).number(wide ? 28 : 0, 2).raw(new byte[10]);
-          directory.number(wide ? -1 : file.size(), 4).text(name);
-          if (wide) {
-            directory.number(1, 2).number(24, 2).number(content.length, 8);
-            directory.number(content.length, 8).number(file.size(), 8);
-          }
-          file.text("PK\3\4").raw(new byte[22]).number(name.length(), 2).number(5, 2);
-          file.text(name).text("FB\1\0Z").raw(content);
-        });
+    entries.forEach((name, content) -> {
+      long size = wide ? -1 : content.length;
+      directory.text("PK\1\2").raw(new byte[16]).number(size, 4).number(size, 4);
+      directory.number(name.length(), 2).number(wide ? 28 : 0, 2).raw(new byte[10]);
+      directory.number(wide ? -1 : file.size(), 4).text(name);
+      if (wide) {
+        directory.number(1, 2).number(24, 2).number(content.length, 8);
+        directory.number(content.length, 8).number(file.size(), 8);
+      }
+      file.text("PK\3\4").raw(new byte[22]).number(name.length(), 2).number(5, 2);
+      file.text(name).text("FB\1\0Z").raw(content);
+    });
     int start = file.size();
     file.raw(directory.toByteArray());
     if (wide) {
@@ -106,22 +105,21 @@ public final class TorchWriter {
     boolean old = format == Format.PYTHON_2;
     Bytes pickle =
         new Bytes().text("\200\2ccollections\nOrderedDict\nq\0").text(old ? "](" : ")R(");
-    tensors.forEach(
-        (name, tensor) -> {
-          Storage storage = storages.get(tensor.storage());
-          string(pickle.text(old ? "](" : ""), name);
-          string(pickle.text("ctorch._utils\n_rebuild_tensor_v2\n(("), "storage");
-          string(pickle.text("ctorch\n" + storage.type() + "Storage\n"), "" + tensor.storage());
-          string(pickle, "cuda:0");
-          integer(pickle, storage.size()).text(old || format == Format.LEGACY ? "NtQ" : "tQ");
-          integer(pickle, tensor.offset());
-          for (List<Long> numbers : List.of(tensor.shape(), tensor.strides())) {
-            pickle.text("(");
-            numbers.forEach(number -> integer(pickle, number));
-            pickle.text("t");
-          }
-          pickle.text(old ? "\211NtRe" : "\211h\0)RtR");
-        });
+    tensors.forEach((name, tensor) -> {
+      Storage storage = storages.get(tensor.storage());
+      string(pickle.text(old ? "](" : ""), name);
+      string(pickle.text("ctorch._utils\n_rebuild_tensor_v2\n(("), "storage");
+      string(pickle.text("ctorch\n" + storage.type() + "Storage\n"), "" + tensor.storage());
+      string(pickle, "cuda:0");
+      integer(pickle, storage.size()).text(old || format == Format.LEGACY ? "NtQ" : "tQ");
+      integer(pickle, tensor.offset());
+      for (List<Long> numbers : List.of(tensor.shape(), tensor.strides())) {
+        pickle.text("(");
+        numbers.forEach(number -> integer(pickle, number));
+        pickle.text("t");
+      }
+      pickle.text(old ? "\211NtRe" : "\211h\0)RtR");
+    });
     string(pickle.text(old ? "e\205R}" : "u}"), "_metadata");
     return pickle.text("h\0)Rsb.").toByteArray();
   }

@@ -70,22 +70,20 @@ final class NodeHarness implements AutoCloseable {
       bound.put("seed", seed);
       Map<String, String> names = ReverseMode.differentiate(graph, y.name(), dy, wanted);
       Map<String, INDArray> targets = new LinkedHashMap<>();
-      names.forEach(
-          (name, gradient) -> {
-            gradients.put(name, own(Nd4j.create(type, inputs.get(name))));
-            targets.put(gradient, gradients.get(name));
-          });
+      names.forEach((name, gradient) -> {
+        gradients.put(name, own(Nd4j.create(type, inputs.get(name))));
+        targets.put(gradient, gradients.get(name));
+      });
       stages.add(targets);
     }
     plan = new GraphPlan(graph, bound, stages);
   }
 
   double[] forward(Map<String, double[]> inputs) {
-    inputs.forEach(
-        (name, values) -> {
-          INDArray target = bound.get(name);
-          target.assign(Nd4j.createFromArray(values).reshape(target.shape()));
-        });
+    inputs.forEach((name, values) -> {
+      INDArray target = bound.get(name);
+      target.assign(Nd4j.createFromArray(values).reshape(target.shape()));
+    });
     plan.run(FORWARD);
     return output.data().asDouble();
   }

@@ -36,19 +36,18 @@ class SameDiffDecoderTest {
     all.putAll(Variants.others());
     for (PositionRules.Kind kind : PositionRules.Kind.values()) {
       Variants.attentions()
-          .forEach(
-              (name, rules) -> {
-                // What does not go together.
-                boolean latentRotary =
-                    rules.kind() == AttentionRules.Kind.LATENT && kind == PositionRules.Kind.ROTARY;
-                boolean tiledRelative =
-                    rules.tileLength() != null && kind == PositionRules.Kind.RELATIVE;
-                if (!latentRotary && !tiledRelative) {
-                  all.put(
-                      name + ", positions " + kind,
-                      Variants.BASE.edit().position(kind).attention(rules).build());
-                }
-              });
+          .forEach((name, rules) -> {
+            // What does not go together.
+            boolean latentRotary =
+                rules.kind() == AttentionRules.Kind.LATENT && kind == PositionRules.Kind.ROTARY;
+            boolean tiledRelative =
+                rules.tileLength() != null && kind == PositionRules.Kind.RELATIVE;
+            if (!latentRotary && !tiledRelative) {
+              all.put(
+                  name + ", positions " + kind,
+                  Variants.BASE.edit().position(kind).attention(rules).build());
+            }
+          });
     }
     Set<TransformerConfig> seen = new HashSet<>(); // some have several names
     return all.entrySet().stream()

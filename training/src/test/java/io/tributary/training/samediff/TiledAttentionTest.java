@@ -115,24 +115,21 @@ class TiledAttentionTest {
       NodeHarness node, NaiveAttention oracle, Map<String, double[]> values) {
     double[] seed = NodeHarness.gaussian(5, "seed", outputShape(oracle));
     Map<String, double[]> gradients = node.backward(seed);
-    gradients.forEach(
-        (name, gradient) -> {
-          double[] differences =
-              NodeHarness.differences(
-                  values.get(name),
-                  1e-5,
-                  () -> {
-                    double[] y = expected(oracle, values);
-                    double sum = 0;
-                    for (int i = 0; i < y.length; i++) {
-                      sum += seed[i] * y[i];
-                    }
-                    return sum;
-                  });
-          assertThat(gradient)
-              .as("gradient of %s", name)
-              .containsExactly(differences, within(1e-8));
-        });
+    gradients.forEach((name, gradient) -> {
+      double[] differences =
+          NodeHarness.differences(
+              values.get(name),
+              1e-5,
+              () -> {
+                double[] y = expected(oracle, values);
+                double sum = 0;
+                for (int i = 0; i < y.length; i++) {
+                  sum += seed[i] * y[i];
+                }
+                return sum;
+              });
+      assertThat(gradient).as("gradient of %s", name).containsExactly(differences, within(1e-8));
+    });
   }
 
   @ParameterizedTest
@@ -161,9 +158,8 @@ class TiledAttentionTest {
         precise.forward(values);
         precise
             .backward(seed)
-            .forEach(
-                (name, gradient) ->
-                    assertThat(gradients.get(name)).containsExactly(gradient, within(1e-5)));
+            .forEach((name, gradient) ->
+                assertThat(gradients.get(name)).containsExactly(gradient, within(1e-5)));
       }
     }
   }
@@ -212,12 +208,11 @@ class TiledAttentionTest {
         assertThat(DoubleStream.of(node.forward(values)).allMatch(Double::isFinite)).isTrue();
         Map<String, double[]> gradients =
             node.backward(NodeHarness.gaussian(5, "seed", outputShape(like)));
-        gradients.forEach(
-            (name, gradient) -> {
-              int half = gradient.length / BATCHES;
-              assertThat(Arrays.copyOf(gradient, half)).as(name).containsOnly(0);
-              assertThat(DoubleStream.of(gradient).skip(half).anyMatch(g -> g != 0)).isTrue();
-            });
+        gradients.forEach((name, gradient) -> {
+          int half = gradient.length / BATCHES;
+          assertThat(Arrays.copyOf(gradient, half)).as(name).containsOnly(0);
+          assertThat(DoubleStream.of(gradient).skip(half).anyMatch(g -> g != 0)).isTrue();
+        });
       }
     }
   }

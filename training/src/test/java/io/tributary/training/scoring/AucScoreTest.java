@@ -19,11 +19,10 @@ class AucScoreTest {
     return new ScoredRecords(
         Objective.CLASSIFICATION,
         IntStream.range(0, ALL)
-            .mapToObj(
-                i ->
-                    List.<ScoredExample>of(
-                        ScoredExample.Choice.of(
-                            1, i < CASES ? 1 : 0, new double[] {1 - risks[i], risks[i]})))
+            .mapToObj(i ->
+                List.<ScoredExample>of(
+                    ScoredExample.Choice.of(
+                        1, i < CASES ? 1 : 0, new double[] {1 - risks[i], risks[i]})))
             .toList());
   }
 

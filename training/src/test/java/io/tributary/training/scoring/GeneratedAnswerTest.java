@@ -19,10 +19,9 @@ class GeneratedAnswerTest {
                 .skip(1)
                 .map(line -> line.split("\t", -1)))
         .hasSize(40)
-        .allSatisfy(
-            row ->
-                assertThat(new GeneratedAnswer(row[0], row[1]).rougeL())
-                    .isCloseTo(Double.parseDouble(row[2]), Offset.offset(1e-12)));
+        .allSatisfy(row ->
+            assertThat(new GeneratedAnswer(row[0], row[1]).rougeL())
+                .isCloseTo(Double.parseDouble(row[2]), Offset.offset(1e-12)));
   }
 
   @ParameterizedTest

@@ -83,17 +83,16 @@ class ScoredRecordsTest {
       return List.of(ScoredExample.Found.of(0, rows.length, counter.counts()));
     }
     return Stream.of(rows)
-        .<ScoredExample>map(
-            row ->
-                switch (objective) {
-                  case CLASSIFICATION ->
-                      ScoredExample.Choice.of(
-                          -Math.log(row[1 + (int) row[0]]),
-                          (int) row[0],
-                          Arrays.copyOfRange(row, 1, row.length));
-                  case REGRESSION -> new ScoredExample.Value(0, row[0], row[1]);
-                  default -> new ScoredExample.Tokens(row[0], (long) row[1], (long) row[2], null);
-                })
+        .<ScoredExample>map(row ->
+            switch (objective) {
+              case CLASSIFICATION ->
+                  ScoredExample.Choice.of(
+                      -Math.log(row[1 + (int) row[0]]),
+                      (int) row[0],
+                      Arrays.copyOfRange(row, 1, row.length));
+              case REGRESSION -> new ScoredExample.Value(0, row[0], row[1]);
+              default -> new ScoredExample.Tokens(row[0], (long) row[1], (long) row[2], null);
+            })
         .toList();
   }
 
@@ -101,13 +100,12 @@ class ScoredRecordsTest {
     return new ScoredRecords(
         Objective.CLASSIFICATION,
         IntStream.range(0, records)
-            .mapToObj(
-                i ->
-                    examples(
-                        Objective.CLASSIFICATION,
-                        new double[][] {
-                          right.test(i) ? new double[] {1, 0.2, 0.8} : new double[] {1, 0.8, 0.2}
-                        }))
+            .mapToObj(i ->
+                examples(
+                    Objective.CLASSIFICATION,
+                    new double[][] {
+                      right.test(i) ? new double[] {1, 0.2, 0.8} : new double[] {1, 0.8, 0.2}
+                    }))
             .toList());
   }
 
@@ -132,10 +130,9 @@ class ScoredRecordsTest {
     Supplier<ScoredRecords> model = () -> classifier(30, i -> random.nextDouble() < 0.7);
     assertThat(
             IntStream.range(0, 200)
-                .filter(
-                    i ->
-                        model.get().minus(model.get(), Metric.ACCURACY).verdict()
-                            != Difference.Verdict.WITHIN_CHANCE)
+                .filter(i ->
+                    model.get().minus(model.get(), Metric.ACCURACY).verdict()
+                        != Difference.Verdict.WITHIN_CHANCE)
                 .count())
         .isLessThanOrEqualTo(10);
   }
@@ -186,12 +183,11 @@ class ScoredRecordsTest {
   void aMeanOverClassesHasNoIntervalIfResamplesOftenLackOneOfThem() {
     List<List<ScoredExample>> records =
         IntStream.range(0, 60)
-            .mapToObj(
-                i -> {
-                  double[] probabilities = new double[3];
-                  probabilities[i == 0 ? 2 : i % 5 == 0 ? 0 : i % 2] = 1; // one stray answer
-                  return List.<ScoredExample>of(ScoredExample.Choice.of(1, i % 2, probabilities));
-                })
+            .mapToObj(i -> {
+              double[] probabilities = new double[3];
+              probabilities[i == 0 ? 2 : i % 5 == 0 ? 0 : i % 2] = 1; // one stray answer
+              return List.<ScoredExample>of(ScoredExample.Choice.of(1, i % 2, probabilities));
+            })
             .toList();
     Map<Metric, Estimate> scores =
         new ScoredRecords(Objective.CLASSIFICATION, records).scores(3, () -> {});

@@ -135,11 +135,10 @@ class TableEngineTest {
       oracle.fit(data);
     }
     float[] trained = train(job, weights, labels, 0.1).parameters();
-    twins.forEach(
-        (tensor, twin) ->
-            assertThat(Arrays.copyOfRange(trained, (int) tensor.offset(), (int) tensor.end()))
-                .as("%s of %s", tensor.name(), label)
-                .containsExactly(twin.dup('c').data().asFloat(), within(1e-5f)));
+    twins.forEach((tensor, twin) ->
+        assertThat(Arrays.copyOfRange(trained, (int) tensor.offset(), (int) tensor.end()))
+            .as("%s of %s", tensor.name(), label)
+            .containsExactly(twin.dup('c').data().asFloat(), within(1e-5f)));
   }
 
   @Test

@@ -78,10 +78,9 @@ public final class Vocabulary {
    */
   public static SortedMap<String, Long> merged(Map<String, Long> counts) {
     Map<String, String> usual = new HashMap<>();
-    counts.forEach(
-        (word, count) ->
-            usual.merge(
-                Words.valueKey(word), word, (old, next) -> count > counts.get(old) ? next : old));
+    counts.forEach((word, count) ->
+        usual.merge(
+            Words.valueKey(word), word, (old, next) -> count > counts.get(old) ? next : old));
     SortedMap<String, Long> merged = new TreeMap<>();
     counts.forEach(
         (word, count) -> merged.merge(usual.get(Words.valueKey(word)), count, Long::sum));

@@ -80,10 +80,9 @@ final class ParquetRows implements TypedRows {
     long cells =
         lists.stream()
             .flatMap(ParquetField::leaves)
-            .flatMapToLong(
-                leaf ->
-                    metadata.getRow_groups().stream()
-                        .mapToLong(group -> chunk(group, leaf).getNum_values()))
+            .flatMapToLong(leaf ->
+                metadata.getRow_groups().stream()
+                    .mapToLong(group -> chunk(group, leaf).getNum_values()))
             .reduce(Math.multiplyExact(rows, columns.size()), Math::addExact);
     FormatLimits.atMost(cells, FormatLimits.MAX_UNPACKED_BYTES / 2, "cells");
   }

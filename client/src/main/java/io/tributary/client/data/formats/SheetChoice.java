@@ -31,13 +31,12 @@ final class SheetChoice {
               sheets.stream()
                   .filter(sheet -> sheet.getName().strip().equalsIgnoreCase(wanted.strip())))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new RefusedTableException(
-                      "data.sheet is \""
-                          + wanted
-                          + "\" but the workbook's sheets are "
-                          + names(sheets)));
+          .orElseThrow(() ->
+              new RefusedTableException(
+                  "data.sheet is \""
+                      + wanted
+                      + "\" but the workbook's sheets are "
+                      + names(sheets)));
     }
     if (sheets.size() == 1) {
       return sheets.get(0);

@@ -136,10 +136,8 @@ final class WorkbookRows implements TypedRows {
     return text.contains("_x")
         ? ESCAPE
             .matcher(text)
-            .replaceAll(
-                code ->
-                    Matcher.quoteReplacement(
-                        Character.toString(Integer.parseInt(code.group(1), 16))))
+            .replaceAll(code ->
+                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 16))))
         : text;
   }
 

@@ -56,11 +56,10 @@ final class Gdcm {
   Path program(TransferSyntax syntax) throws IOException {
     return find("gdcmconv")
         .or(() -> find("gdcmconv.exe"))
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "%s needs GDCM's gdcmconv on the PATH; install the package libgdcm-tools"
-                        .formatted(name(syntax))));
+        .orElseThrow(() ->
+            new IOException(
+                "%s needs GDCM's gdcmconv on the PATH; install the package libgdcm-tools"
+                    .formatted(name(syntax))));
   }
 
   /**
@@ -106,14 +105,13 @@ final class Gdcm {
   /** On Linux, bounds the program's output and memory. A core dump would hold the pixels. */
   private List<String> bounds(long decodedBytes) {
     return find("prlimit")
-        .map(
-            prlimit ->
-                List.of(
-                    prlimit.toString(),
-                    "--core=0",
-                    "--fsize=" + (decodedBytes + MAX_HEADER_BYTES),
-                    "--data=" + ((1L << 30) + 16 * decodedBytes),
-                    "--"))
+        .map(prlimit ->
+            List.of(
+                prlimit.toString(),
+                "--core=0",
+                "--fsize=" + (decodedBytes + MAX_HEADER_BYTES),
+                "--data=" + ((1L << 30) + 16 * decodedBytes),
+                "--"))
         .orElse(List.of());
   }
 

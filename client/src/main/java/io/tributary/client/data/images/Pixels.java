@@ -31,13 +31,10 @@ public record Pixels(
         values,
         () ->
             Optional.of(ONE_VALUE)
-                .filter(
-                    any ->
-                        IntStream.range(channels, width * height * channels)
-                            .allMatch(
-                                i ->
-                                    values.applyAsDouble(i)
-                                        == values.applyAsDouble(i % channels))));
+                .filter(any ->
+                    IntStream.range(channels, width * height * channels)
+                        .allMatch(
+                            i -> values.applyAsDouble(i) == values.applyAsDouble(i % channels))));
   }
 
   /** If the image shows nothing, a sentence that says so, with the cause where it is known. */

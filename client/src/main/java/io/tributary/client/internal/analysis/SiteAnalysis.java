@@ -152,10 +152,9 @@ public final class SiteAnalysis<S> {
     return verdicts.stream()
         .filter(verdict -> !verdict.holds())
         .findFirst()
-        .map(
-            broken ->
-                "this site's rows break the rule that %s. Its log and `tributary client explain` say more. For small counts, see least-cell and cells: pooled in docs/reference/analyses.md"
-                    .formatted(broken.rule()));
+        .map(broken ->
+            "this site's rows break the rule that %s. Its log and `tributary client explain` say more. For small counts, see least-cell and cells: pooled in docs/reference/analyses.md"
+                .formatted(broken.rule()));
   }
 
   public void requireRules() {
@@ -163,10 +162,9 @@ public final class SiteAnalysis<S> {
         .filter(verdict -> !verdict.holds())
         .forEach(broken -> LOG.warn("job={} {}", job.name(), broken.sentence()));
     refusal()
-        .ifPresent(
-            why -> {
-              throw new TaskRefusedException(why);
-            });
+        .ifPresent(why -> {
+          throw new TaskRefusedException(why);
+        });
   }
 
   /** The values that are uploaded for a round's state. */

@@ -139,9 +139,8 @@ record UsedRows(
     AnalysisRules.Grid grid = rules.grid();
     BitSet events = new BitSet();
     used.stream()
-        .filter(
-            row ->
-                event[row] == 1 && (grid == null || !FollowUp.isAfter(time[row], grid.end(), grid)))
+        .filter(row ->
+            event[row] == 1 && (grid == null || !FollowUp.isAfter(time[row], grid.end(), grid)))
         .forEach(events::set);
     return events;
   }
@@ -153,18 +152,16 @@ record UsedRows(
   private static long[] keys(Variable variable, SiteRows rows) {
     long[] levels =
         variable.levels().stream()
-            .mapToLong(
-                level ->
-                    level.matches("-?\\d+(\\.\\d+)?")
-                        ? Frequencies.key(Double.parseDouble(level))
-                        : CounterRandom.streamOf(Words.valueKey(level)))
+            .mapToLong(level ->
+                level.matches("-?\\d+(\\.\\d+)?")
+                    ? Frequencies.key(Double.parseDouble(level))
+                    : CounterRandom.streamOf(Words.valueKey(level)))
             .toArray();
     return DoubleStream.of(rows.column(variable.name()))
-        .mapToLong(
-            value ->
-                levels.length == 0 || Double.isNaN(value)
-                    ? Frequencies.key(value)
-                    : levels[(int) value])
+        .mapToLong(value ->
+            levels.length == 0 || Double.isNaN(value)
+                ? Frequencies.key(value)
+                : levels[(int) value])
         .toArray();
   }
 
@@ -178,24 +175,20 @@ record UsedRows(
         columns().flatMapToLong(own -> earlier.distancesTo(own.getKey(), own.getValue())).toArray();
     boolean sameColumn =
         columns()
-            .anyMatch(
-                own ->
-                    earlier
-                        .columns()
-                        .anyMatch(other -> own.getValue().table == other.getValue().table));
+            .anyMatch(own ->
+                earlier
+                    .columns()
+                    .anyMatch(other -> own.getValue().table == other.getValue().table));
     if (!sameColumn && LongStream.of(distances).allMatch(distance -> distance >= leastCell)) {
       return Optional.empty();
     }
     return differenceByName(earlier, leastCell)
-        .or(
-            () ->
-                Optional.of(
-                        "its values differ by fewer than %s persons from those"
-                            .formatted(leastCell))
-                    .filter(
-                        any ->
-                            LongStream.of(distances)
-                                .anyMatch(distance -> Verdict.isSmall(distance, leastCell))));
+        .or(() ->
+            Optional.of(
+                    "its values differ by fewer than %s persons from those".formatted(leastCell))
+                .filter(any ->
+                    LongStream.of(distances)
+                        .anyMatch(distance -> Verdict.isSmall(distance, leastCell))));
   }
 
   private Stream<Map.Entry<String, RowSet>> columns() {
@@ -206,11 +199,10 @@ record UsedRows(
   /** The distance of the nearest column here, if one can be compared. */
   private LongStream distancesTo(String name, RowSet column) {
     return columns()
-        .filter(
-            own ->
-                own.getKey().equals(name)
-                    || own.getValue().table == column.table
-                    || !column.values.hasFewValues())
+        .filter(own ->
+            own.getKey().equals(name)
+                || own.getValue().table == column.table
+                || !column.values.hasFewValues())
         .mapToLong(own -> column.distance(own.getValue()))
         .min()
         .stream();
@@ -219,20 +211,18 @@ record UsedRows(
   private Optional<String> differenceByName(UsedRows earlier, int leastCell) {
     Optional<String> few =
         sets.entrySet().stream()
-            .filter(
-                set -> {
-                  RowSet before = earlier.sets.get(set.getKey());
-                  return before != null
-                      && !set.getKey().startsWith(WITH)
-                      && Verdict.isSmall(set.getValue().distance(before), leastCell);
-                })
+            .filter(set -> {
+              RowSet before = earlier.sets.get(set.getKey());
+              return before != null
+                  && !set.getKey().startsWith(WITH)
+                  && Verdict.isSmall(set.getValue().distance(before), leastCell);
+            })
             .map(Map.Entry::getKey)
             .min(
                 Comparator.comparing((String name) -> name.startsWith(EVENTS))
                     .thenComparing(name -> name.startsWith(CELLS)))
-            .map(
-                name ->
-                    "its %s differ by fewer than %s persons from those".formatted(name, leastCell))
+            .map(name ->
+                "its %s differ by fewer than %s persons from those".formatted(name, leastCell))
             .or(() -> differenceByValue(earlier, leastCell))
             .or(() -> differenceInSites(earlier).filter(any -> leastCell > 1));
     boolean otherCurve =
@@ -256,26 +246,24 @@ record UsedRows(
     Map<String, String> namesBefore = new HashMap<>();
     earlier.values().forEach(name -> namesBefore.put(withoutHash(name), name));
     return values()
-        .filter(
-            name -> {
-              String nameBefore = namesBefore.get(withoutHash(name));
-              if (nameBefore == null) {
-                return false;
-              }
-              RowSet now = Objects.requireNonNull(sets.get(name));
-              RowSet before = Objects.requireNonNull(earlier.sets.get(nameBefore));
-              long distance =
-                  name.regionMatches(0, nameBefore, 0, name.lastIndexOf('/'))
-                      ? now.values.distance(before.values)
-                      : now.roughDistance(before);
-              return Verdict.isSmall(
-                  distance, name.equals(nameBefore) ? leastCell : Math.min(2, leastCell));
-            })
+        .filter(name -> {
+          String nameBefore = namesBefore.get(withoutHash(name));
+          if (nameBefore == null) {
+            return false;
+          }
+          RowSet now = Objects.requireNonNull(sets.get(name));
+          RowSet before = Objects.requireNonNull(earlier.sets.get(nameBefore));
+          long distance =
+              name.regionMatches(0, nameBefore, 0, name.lastIndexOf('/'))
+                  ? now.values.distance(before.values)
+                  : now.roughDistance(before);
+          return Verdict.isSmall(
+              distance, name.equals(nameBefore) ? leastCell : Math.min(2, leastCell));
+        })
         .findFirst()
-        .map(
-            name ->
-                "its %s differ by fewer than %s persons from those"
-                    .formatted(withoutHash(name), leastCell));
+        .map(name ->
+            "its %s differ by fewer than %s persons from those"
+                .formatted(withoutHash(name), leastCell));
   }
 
   private Stream<String> values() {
@@ -298,9 +286,7 @@ record UsedRows(
   private boolean hasASetOf(UsedRows earlier) {
     return sets.entrySet().stream()
         .filter(set -> set.getValue().values.size() > 0 && earlier.sets.containsKey(set.getKey()))
-        .anyMatch(
-            set ->
-                set.getValue().distance(Objects.requireNonNull(earlier.sets.get(set.getKey())))
-                    == 0);
+        .anyMatch(set ->
+            set.getValue().distance(Objects.requireNonNull(earlier.sets.get(set.getKey()))) == 0);
   }
 }

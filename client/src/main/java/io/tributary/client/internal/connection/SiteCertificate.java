@@ -99,11 +99,10 @@ public final class SiteCertificate {
       Stream.of(own, material.root(), coordinator)
           .filter(Objects::nonNull)
           .flatMap(each -> Certificates.warning(each, now).stream())
-          .forEach(
-              warning -> {
-                LOG.warn("site={} {}", site, warning);
-                quietUntil = now.plus(Duration.ofHours(12));
-              });
+          .forEach(warning -> {
+            LOG.warn("site={} {}", site, warning);
+            quietUntil = now.plus(Duration.ofHours(12));
+          });
     }
     long pauseMillis = Duration.between(now, Certificates.renewal(own)).toMillis();
     if (pauseMillis <= 0) {

@@ -98,12 +98,10 @@ public final class ApprovalFiles {
   private void linkToFile(JobSpec job, String digest) {
     if (coveredBy(digest).isEmpty()) {
       readFileOf(job, digest)
-          .ifPresent(
-              file -> {
-                audit.require(
-                    "site", "covered-job", "name", job.name(), "job", digest, "file", file);
-                write(digest + COVERED, file.getBytes(StandardCharsets.UTF_8));
-              });
+          .ifPresent(file -> {
+            audit.require("site", "covered-job", "name", job.name(), "job", digest, "file", file);
+            write(digest + COVERED, file.getBytes(StandardCharsets.UTF_8));
+          });
     }
   }
 
@@ -278,10 +276,9 @@ public final class ApprovalFiles {
   public Entry find(String word) {
     List<Entry> found =
         list().stream()
-            .filter(
-                job ->
-                    job.name().equals(word)
-                        || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
+            .filter(job ->
+                job.name().equals(word)
+                    || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
             .toList();
     // A file and the jobs that it covers are one job to the steward.
     List<String> digests = found.stream().map(Entry::digest).toList();

@@ -26,15 +26,13 @@ public final class JobDifferences {
     }
     return approvals.list().stream()
         .filter(other -> other.name().equals(job.name()) && other.state().equals("approved"))
-        .flatMap(
-            other ->
-                approvals
-                    .job(other.digest())
-                    .map(
-                        before ->
-                            "This job differs from the approved job %.12s: %s."
-                                .formatted(other.digest(), between(keys(before), keys(job))))
-                    .stream())
+        .flatMap(other ->
+            approvals
+                .job(other.digest())
+                .map(before ->
+                    "This job differs from the approved job %.12s: %s."
+                        .formatted(other.digest(), between(keys(before), keys(job))))
+                .stream())
         .min(Comparator.comparingInt(String::length));
   }
 
@@ -54,13 +52,12 @@ public final class JobDifferences {
       Stream.concat(before.propertyStream(), now.propertyStream())
           .map(Map.Entry::getKey)
           .distinct()
-          .forEach(
-              name ->
-                  compare(
-                      key.isEmpty() ? name : key + "." + name,
-                      before.path(name),
-                      now.path(name),
-                      found));
+          .forEach(name ->
+              compare(
+                  key.isEmpty() ? name : key + "." + name,
+                  before.path(name),
+                  now.path(name),
+                  found));
     } else if (before.isArray() && now.isArray()) {
       for (int i = 0; i < Math.max(before.size(), now.size()); i++) {
         compare(key + "[" + i + "]", before.path(i), now.path(i), found);

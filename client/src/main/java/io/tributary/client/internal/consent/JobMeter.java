@@ -97,10 +97,9 @@ public final class JobMeter {
             Outlook.LASTING.cause(null));
       }
       PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why, Outlook.LASTING.cause(null));
-              });
+          .ifPresent(why -> {
+            throw new TaskRefusedException(why, Outlook.LASTING.cause(null));
+          });
       long began = clock.millis();
       LongSupplier millis = () -> before.millis() + Math.max(0, clock.millis() - began);
       TaskControl timed =

@@ -57,12 +57,10 @@ public final class JobRemarks implements Supplier<List<JobRemark>> {
       approvals
           .decision(digest)
           .filter(any -> Files.exists(directory.resolve(digest + ApprovalFiles.REFUSED)))
-          .ifPresent(
-              made ->
-                  remark
-                      .setVerdict(
-                          made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES)
-                      .setReason(Objects.toString(made.reason(), "")));
+          .ifPresent(made ->
+              remark
+                  .setVerdict(made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES)
+                  .setReason(Objects.toString(made.reason(), "")));
       int size = remark.build().getSerializedSize();
       if (bytes + size <= MAX_BYTES) {
         bytes += size;

@@ -164,11 +164,10 @@ public final class PolicyChecks {
   /** No name is as long as a digest, so none can pass for one. */
   private static boolean allows(List<String> entries, String name, List<String> digests) {
     return entries.stream()
-        .anyMatch(
-            entry ->
-                !entry.isEmpty()
-                    && (digests.contains(entry)
-                        || name.matches(Pattern.quote(entry).replace("*", "\\E.*\\Q"))));
+        .anyMatch(entry ->
+            !entry.isEmpty()
+                && (digests.contains(entry)
+                    || name.matches(Pattern.quote(entry).replace("*", "\\E.*\\Q"))));
   }
 
   public static boolean lets(SitePolicy policy, String metric) {

@@ -196,14 +196,13 @@ public final class ReviewOpening {
   public static @Nullable String headSums(JobSpec job) {
     return RoundProgram.of(job)
         .headSums()
-        .map(
-            sums ->
-                String.format(
-                    Locale.ROOT,
-                    "%s counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
-                    sums.payload().hasNoise() ? "noisy" : "exact",
-                    sums.maxCount(),
-                    sums.maxBytes()))
+        .map(sums ->
+            String.format(
+                Locale.ROOT,
+                "%s counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+                sums.payload().hasNoise() ? "noisy" : "exact",
+                sums.maxCount(),
+                sums.maxBytes()))
         .orElse(null);
   }
 

@@ -336,12 +336,11 @@ public final class SiteConsent {
         ? new Answer(Verdict.VERDICT_AGREES, "")
         : decision
             .get()
-            .map(
-                made ->
-                    new Answer(
-                        made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
-                        (made.approved() ? "its steward has approved" : "its steward refuses")
-                            + (made.reason() == null ? "" : ": " + made.reason())))
+            .map(made ->
+                new Answer(
+                    made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
+                    (made.approved() ? "its steward has approved" : "its steward refuses")
+                        + (made.reason() == null ? "" : ": " + made.reason())))
             .orElse(new Answer(Verdict.VERDICT_WAITS, "its steward has not decided yet"));
   }
 
@@ -401,17 +400,16 @@ public final class SiteConsent {
 
   /** Tells what has changed. Quiet hours wait for the task at hand, if a run has one. */
   public void tell(String busyRun, Consumer<Envelope> send) {
-    runs.forEach(
-        (id, run) -> {
-          Answer now = answer(run, id.equals(busyRun));
-          // The coordinator holds a new job for a first answer, but would start without a site that
-          // rests.
-          boolean later = run.told == null && run.finding().kind() == Kind.READING;
-          if (!later && !now.equals(run.told)) {
-            run.told = now;
-            send.accept(ClientMessages.consent(id, now.verdict(), now.reason()));
-          }
-        });
+    runs.forEach((id, run) -> {
+      Answer now = answer(run, id.equals(busyRun));
+      // The coordinator holds a new job for a first answer, but would start without a site that
+      // rests.
+      boolean later = run.told == null && run.finding().kind() == Kind.READING;
+      if (!later && !now.equals(run.told)) {
+        run.told = now;
+        send.accept(ClientMessages.consent(id, now.verdict(), now.reason()));
+      }
+    });
   }
 
   /**

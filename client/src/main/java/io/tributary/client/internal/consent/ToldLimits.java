@@ -28,18 +28,16 @@ public record ToldLimits(SiteDatasets datasets) implements Supplier<SiteLimits> 
     SiteLimits.Builder all = SiteLimits.newBuilder();
     datasets
         .byName()
-        .forEach(
-            (name, entry) -> {
-              DatasetLimits.Builder limits =
-                  of(entry.policy(), MAX_DIGESTS / datasets.byName().size());
-              if (limits.build().equals(DatasetLimits.getDefaultInstance())) {
-                return;
-              }
-              if (name.equals(DatasetNames.DEFAULT) || datasets.listed().containsKey(name)) {
-                limits.setName(name);
-              }
-              all.addDatasets(limits);
-            });
+        .forEach((name, entry) -> {
+          DatasetLimits.Builder limits = of(entry.policy(), MAX_DIGESTS / datasets.byName().size());
+          if (limits.build().equals(DatasetLimits.getDefaultInstance())) {
+            return;
+          }
+          if (name.equals(DatasetNames.DEFAULT) || datasets.listed().containsKey(name)) {
+            limits.setName(name);
+          }
+          all.addDatasets(limits);
+        });
     return all.build();
   }
 

@@ -16,14 +16,13 @@ public final class DatasetChecks {
   /** Checks a data set with its own budget: records under two would give away the sum of both. */
   public static void requireOwnFiles(
       Path file, String name, Map<String, @Nullable DataSource> sources) {
-    sources.forEach(
-        (otherName, other) -> {
-          if (!name.equals(otherName) && shareFiles(sources.get(name), other)) {
-            throw UserErrorException.usage(
-                "%s: datasets.%s has a privacy budget of its own, but %s reads the same files: state one budget for the whole site"
-                    .formatted(file, name, DatasetNames.keyOf(otherName)));
-          }
-        });
+    sources.forEach((otherName, other) -> {
+      if (!name.equals(otherName) && shareFiles(sources.get(name), other)) {
+        throw UserErrorException.usage(
+            "%s: datasets.%s has a privacy budget of its own, but %s reads the same files: state one budget for the whole site"
+                .formatted(file, name, DatasetNames.keyOf(otherName)));
+      }
+    });
   }
 
   private static boolean shareFiles(@Nullable DataSource first, @Nullable DataSource second) {

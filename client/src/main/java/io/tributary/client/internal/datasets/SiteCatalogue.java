@@ -85,11 +85,10 @@ public final class SiteCatalogue {
         && (known == null || files.stream().anyMatch(FileChanges::changed))) {
       reading = true;
       Daemons.named("site-catalogue")
-          .newThread(
-              () -> {
-                Catalogue now = read();
-                agentThread.execute(() -> found(now));
-              })
+          .newThread(() -> {
+            Catalogue now = read();
+            agentThread.execute(() -> found(now));
+          })
           .start();
     }
   }
@@ -114,9 +113,8 @@ public final class SiteCatalogue {
 
   private Catalogue read() {
     Catalogue.Builder all = Catalogue.newBuilder();
-    listed.forEach(
-        (name, entry) ->
-            all.addDatasetsBuilder().setName(name).addAllColumns(columns(name, entry)));
+    listed.forEach((name, entry) ->
+        all.addDatasetsBuilder().setName(name).addAllColumns(columns(name, entry)));
     return all.build();
   }
 

@@ -69,10 +69,9 @@ public record RowSample(
       return !columns.isEmpty()
           && !other.columns.isEmpty()
           && tellingColumns().stream()
-              .allMatch(
-                  own ->
-                      other.columns.stream()
-                          .allMatch(column -> own.distance(column) >= MIN_DIFFERENT_ROWS));
+              .allMatch(own ->
+                  other.columns.stream()
+                      .allMatch(column -> own.distance(column) >= MIN_DIFFERENT_ROWS));
     }
     int bound = Math.min(completeUpTo(), other.completeUpTo());
     long compared = Math.min(countUpTo(bound), other.countUpTo(bound));

@@ -82,11 +82,10 @@ final class FinishedSections {
             .collect(Collectors.joining(" "));
     Map<String, Cell> facts =
         own.map(FinishedSections::scores)
-            .orElseGet(
-                () ->
-                    Sheet.facts(
-                        "on this site's validation data",
-                        "This site has kept no exact scores. Run tributary evaluate on records that the job has not seen."));
+            .orElseGet(() ->
+                Sheet.facts(
+                    "on this site's validation data",
+                    "This site has kept no exact scores. Run tributary evaluate on records that the job has not seen."));
     facts.putAll(
         Sheet.facts(
             "warnings",

@@ -125,14 +125,13 @@ public final class SitePage implements PageServer.Subject {
   public Sheet sheet(String job) {
     ClientStatus status = PageServer.soon(core.status());
     return PageServer.soon(
-        agent.look(
-            (tasks, storage) -> {
-              try {
-                return sheet(status, tasks, (HomeStorage) storage);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            }));
+        agent.look((tasks, storage) -> {
+          try {
+            return sheet(status, tasks, (HomeStorage) storage);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        }));
   }
 
   private Sheet sheet(ClientStatus status, ClientTasks tasks, HomeStorage storage)
@@ -181,9 +180,8 @@ public final class SitePage implements PageServer.Subject {
                   ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
                   : chain
                       .last()
-                      .map(
-                          entry ->
-                              Cell.of("verified up to " + unit + " " + entry.sequence(), Look.GOOD))
+                      .map(entry ->
+                          Cell.of("verified up to " + unit + " " + entry.sequence(), Look.GOOD))
                       .orElse(null),
               chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
     }
@@ -241,14 +239,13 @@ public final class SitePage implements PageServer.Subject {
                 "What was asked last",
                 List.of("at", "run", unit, "task", "what became of it"),
                 tasks.asked().stream()
-                    .map(
-                        asked ->
-                            row(
-                                asked.at().truncatedTo(ChronoUnit.SECONDS),
-                                asked.task().runId(),
-                                asked.task().round(),
-                                asked.task().kind().name().toLowerCase(Locale.ROOT),
-                                asked.outcome()))
+                    .map(asked ->
+                        row(
+                            asked.at().truncatedTo(ChronoUnit.SECONDS),
+                            asked.task().runId(),
+                            asked.task().round(),
+                            asked.task().kind().name().toLowerCase(Locale.ROOT),
+                            asked.outcome()))
                     .toList()),
             new Sheet.Table(
                 "Updates that have left: the newest receipts",
@@ -267,14 +264,13 @@ public final class SitePage implements PageServer.Subject {
                 datasets.byName().keySet().stream()
                     .flatMap(name -> storage.account(site).statement(name).runs().stream())
                     .distinct()
-                    .map(
-                        run ->
-                            row(
-                                run.run(),
-                                run.updates(),
-                                run.evaluations(),
-                                run.missingRounds(),
-                                run.epsilon()))
+                    .map(run ->
+                        row(
+                            run.run(),
+                            run.updates(),
+                            run.evaluations(),
+                            run.missingRounds(),
+                            run.epsilon()))
                     .toList())));
     return new Sheet(sections);
   }
@@ -283,25 +279,24 @@ public final class SitePage implements PageServer.Subject {
     List<List<Object>> rows = new ArrayList<>();
     datasets
         .byName()
-        .forEach(
-            (name, entry) -> {
-              SpendAccount.Statement budget = account.statement(name);
-              rows.add(
-                  row(
-                      name.equals(DatasetNames.DEFAULT) ? "(default)" : name,
-                      Optional.ofNullable(entry.source())
-                          .map(DataSource::path)
-                          .orElse("read by its trainers"),
-                      entry.policy().approval().toString(),
-                      datasets.listed().containsKey(name) ? "yes" : "no",
-                      budget.budget() == null
-                          ? "none; epsilon " + Sheet.number(budget.spent()) + " spent"
-                          : "%s: epsilon %s of %s spent"
-                              .formatted(
-                                  entry.ownBudget() == null ? "the site's" : "its own",
-                                  Sheet.number(budget.spent()),
-                                  Sheet.number(budget.budget()))));
-            });
+        .forEach((name, entry) -> {
+          SpendAccount.Statement budget = account.statement(name);
+          rows.add(
+              row(
+                  name.equals(DatasetNames.DEFAULT) ? "(default)" : name,
+                  Optional.ofNullable(entry.source())
+                      .map(DataSource::path)
+                      .orElse("read by its trainers"),
+                  entry.policy().approval().toString(),
+                  datasets.listed().containsKey(name) ? "yes" : "no",
+                  budget.budget() == null
+                      ? "none; epsilon " + Sheet.number(budget.spent()) + " spent"
+                      : "%s: epsilon %s of %s spent"
+                          .formatted(
+                              entry.ownBudget() == null ? "the site's" : "its own",
+                              Sheet.number(budget.spent()),
+                              Sheet.number(budget.budget()))));
+        });
     return new Sheet.Table(
         "Data sets",
         List.of("name", "path", "approval", "listed at the coordinator", "privacy budget"),
@@ -310,76 +305,70 @@ public final class SitePage implements PageServer.Subject {
 
   private Sheet.Section leaving(Optional<UpdateTerms> last) {
     Map<String, Cell> facts =
-        last.map(
-                terms ->
-                    terms.job().asksStatistics() || terms.job().analysis() != null
-                        ? facts(
-                            "for job",
-                            terms.job().name(),
-                            "data set",
-                            terms.job().dataset(),
-                            "statistics",
-                            Cell.of(
-                                "counts and sums, without noise: tributary client explain shows them",
-                                Look.WARN))
-                        : facts(
-                            "for job",
-                            terms.job().name(),
-                            "data set",
-                            terms.job().dataset(),
-                            "columns that it reads",
-                            terms.job().data().features() != null
-                                ? PolicyChecks.columnsOf(terms.job())
-                                    .collect(Collectors.joining(", "))
-                                : null,
-                            "to solve the head",
-                            ReviewOpening.headSums(terms.job()),
-                            "each round",
-                            Trait.SINGLE_PASS.holdsFor(terms.job())
-                                ? null
-                                : "an update of "
-                                    + terms.job().updateBytes()
-                                    + " bytes, its weight "
-                                    + terms.weight()
-                                    + terms.job().trainingMetrics().stream()
-                                        .filter(
-                                            metric ->
-                                                PolicyChecks.lets(
-                                                    datasets.policyFor(terms.job()), metric))
-                                        .map(name -> ", " + name)
-                                        .collect(Collectors.joining()),
-                            "each evaluation",
-                            !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
-                                    || terms.validationCount() == 0
-                                ? "nothing"
-                                : (terms.privacy() == null
-                                        ? PolicyChecks.lets(
-                                                datasets.policyFor(terms.job()), MetricNames.SCORES)
-                                            ? "the loss, and counts or sums of the answers, over "
-                                            : "the loss over "
-                                        : "the loss with noise, and at the end a noisy score if the policy lets it leave, over ")
-                                    + terms.validationCount()
-                                    + " "
-                                    + ScoreWords.unit(terms.job()),
-                            "secure aggregation",
-                            terms.job().masksUpdates()
-                                ? Cell.of(
-                                    "the update, in a sum of at least "
-                                        + terms.job().round().quorum(),
-                                    Look.GOOD)
-                                : Cell.of("none: the coordinator sees the update", Look.WARN),
-                            "noise",
-                            terms.privacy() == null
-                                ? Cell.of("none: an update can betray its records", Look.WARN)
-                                : Cell.of(
-                                    new JobNoise(terms.job()).epsilonText() + " for the whole job",
-                                    Look.GOOD)))
-            .orElseGet(
-                () ->
-                    facts(
-                        "for a job",
-                        "none was taken since this start; tributary client explain tells"
-                            + " beforehand"));
+        last.map(terms ->
+                terms.job().asksStatistics() || terms.job().analysis() != null
+                    ? facts(
+                        "for job",
+                        terms.job().name(),
+                        "data set",
+                        terms.job().dataset(),
+                        "statistics",
+                        Cell.of(
+                            "counts and sums, without noise: tributary client explain shows them",
+                            Look.WARN))
+                    : facts(
+                        "for job",
+                        terms.job().name(),
+                        "data set",
+                        terms.job().dataset(),
+                        "columns that it reads",
+                        terms.job().data().features() != null
+                            ? PolicyChecks.columnsOf(terms.job()).collect(Collectors.joining(", "))
+                            : null,
+                        "to solve the head",
+                        ReviewOpening.headSums(terms.job()),
+                        "each round",
+                        Trait.SINGLE_PASS.holdsFor(terms.job())
+                            ? null
+                            : "an update of "
+                                + terms.job().updateBytes()
+                                + " bytes, its weight "
+                                + terms.weight()
+                                + terms.job().trainingMetrics().stream()
+                                    .filter(metric ->
+                                        PolicyChecks.lets(datasets.policyFor(terms.job()), metric))
+                                    .map(name -> ", " + name)
+                                    .collect(Collectors.joining()),
+                        "each evaluation",
+                        !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
+                                || terms.validationCount() == 0
+                            ? "nothing"
+                            : (terms.privacy() == null
+                                    ? PolicyChecks.lets(
+                                            datasets.policyFor(terms.job()), MetricNames.SCORES)
+                                        ? "the loss, and counts or sums of the answers, over "
+                                        : "the loss over "
+                                    : "the loss with noise, and at the end a noisy score if the policy lets it leave, over ")
+                                + terms.validationCount()
+                                + " "
+                                + ScoreWords.unit(terms.job()),
+                        "secure aggregation",
+                        terms.job().masksUpdates()
+                            ? Cell.of(
+                                "the update, in a sum of at least " + terms.job().round().quorum(),
+                                Look.GOOD)
+                            : Cell.of("none: the coordinator sees the update", Look.WARN),
+                        "noise",
+                        terms.privacy() == null
+                            ? Cell.of("none: an update can betray its records", Look.WARN)
+                            : Cell.of(
+                                new JobNoise(terms.job()).epsilonText() + " for the whole job",
+                                Look.GOOD)))
+            .orElseGet(() ->
+                facts(
+                    "for a job",
+                    "none was taken since this start; tributary client explain tells"
+                        + " beforehand"));
     facts.put(
         "never",
         Cell.of(

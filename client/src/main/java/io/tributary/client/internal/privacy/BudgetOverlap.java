@@ -112,10 +112,9 @@ public final class BudgetOverlap {
     }
     return shared(own.persons(), other.persons(), "persons")
         .or(() -> shared(own.images(), other.images(), "images"))
-        .map(
-            some ->
-                "%s are also in %s, under another privacy budget, so they would give away the sum of both: state one budget for the whole site"
-                    .formatted(some, DatasetNames.keyOf(name)));
+        .map(some ->
+            "%s are also in %s, under another privacy budget, so they would give away the sum of both: state one budget for the whole site"
+                .formatted(some, DatasetNames.keyOf(name)));
   }
 
   private static Optional<String> shared(long[] own, long[] other, String what) {

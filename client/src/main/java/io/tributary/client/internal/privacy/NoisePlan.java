@@ -135,10 +135,9 @@ public final class NoisePlan {
 
   static double drawable(OptionalDouble sigma, JobSpec job) {
     return sigma.stream()
-        .filter(
-            noise ->
-                NoisySum.spread(job.modelConfig().layout().trainableCount(), noise)
-                    <= SecretStream.MAX_SPREAD)
+        .filter(noise ->
+            NoisySum.spread(job.modelConfig().layout().trainableCount(), noise)
+                <= SecretStream.MAX_SPREAD)
         .findAny()
         .orElseThrow(() -> tooLittle(job));
   }

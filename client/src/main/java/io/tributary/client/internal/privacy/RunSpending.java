@@ -69,10 +69,8 @@ final class RunSpending {
 
   double training(int order) {
     return steps.entrySet().stream()
-        .mapToDouble(
-            each ->
-                each.getValue()
-                    * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
+        .mapToDouble(each ->
+            each.getValue() * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
         .sum();
   }
 

@@ -227,10 +227,9 @@ public final class SiteMasks {
     List<String> unknown =
         sites.stream()
             .filter(site -> !fingerprint(site).equals(trusted.get(site.getSite())))
-            .map(
-                site ->
-                    site.getSite()
-                        + (trusted.containsKey(site.getSite()) ? " (it has another key)" : ""))
+            .map(site ->
+                site.getSite()
+                    + (trusted.containsKey(site.getSite()) ? " (it has another key)" : ""))
             .toList();
     int known = sites.size() - unknown.size();
     require(
@@ -338,12 +337,11 @@ public final class SiteMasks {
     require(
         !Members.hasOneSet(job)
             || sites.stream()
-                .allMatch(
-                    site ->
-                        members
-                            .row(new SiteName(site.getSite()))
-                            .filter(row -> row.getPublicKey().equals(site.getPublicKey()))
-                            .isPresent()),
+                .allMatch(site ->
+                    members
+                        .row(new SiteName(site.getSite()))
+                        .filter(row -> row.getPublicKey().equals(site.getPublicKey()))
+                        .isPresent()),
         "where two members open a sum, its set must be the three members");
     requireTrusted(job, run, sites, job.round().quorum(), "contributors");
     if (request.getAgreedCount() > 0) {
@@ -395,14 +393,10 @@ public final class SiteMasks {
       throws StatementException {
     long signed =
         IntStream.range(0, Math.min(agreed.size(), members.rows().size()))
-            .filter(
-                i ->
-                    ports
-                        .verifier()
-                        .holds(
-                            members.rows().get(i).getPublicKey(),
-                            set,
-                            agreed.get(i).getSignature()))
+            .filter(i ->
+                ports
+                    .verifier()
+                    .holds(members.rows().get(i).getPublicKey(), set, agreed.get(i).getSignature()))
             .count();
     require(
         signed >= members.threshold(),
@@ -444,14 +438,12 @@ public final class SiteMasks {
         if (entry.sequence() > 0
             && run.file
                 .last()
-                .filter(
-                    last ->
-                        last.round() == entry.sequence()
-                            && !last.updates()
-                                .equals(
-                                    digestOf(
-                                        entry.folded().stream()
-                                            .map(LogEntry.Folded::updateDigest))))
+                .filter(last ->
+                    last.round() == entry.sequence()
+                        && !last.updates()
+                            .equals(
+                                digestOf(
+                                    entry.folded().stream().map(LogEntry.Folded::updateDigest))))
                 .isPresent()) {
           LOG.error(
               "run={} THE LOG NAMES OTHER UPDATES IN ROUND {} THAN THIS MEMBER HAS SIGNED FOR ({})."

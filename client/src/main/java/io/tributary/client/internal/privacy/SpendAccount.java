@@ -395,14 +395,12 @@ public final class SpendAccount {
   /** The runs that count against the budget which covers a data set. */
   private Map<String, RunSpending> chargedTo(String dataset) {
     Map<String, RunSpending> charged = new LinkedHashMap<>();
-    runs.forEach(
-        (name, run) -> {
-          Plan plan =
-              run.plan == null && shown.containsKey(name) ? shown.get(name).plan() : run.plan;
-          if (plan == null || budgets.counts(plan.datasetName(), plan.source(), dataset)) {
-            charged.put(name, run);
-          }
-        });
+    runs.forEach((name, run) -> {
+      Plan plan = run.plan == null && shown.containsKey(name) ? shown.get(name).plan() : run.plan;
+      if (plan == null || budgets.counts(plan.datasetName(), plan.source(), dataset)) {
+        charged.put(name, run);
+      }
+    });
     return charged;
   }
 
@@ -410,11 +408,10 @@ public final class SpendAccount {
   private double promised(String dataset, RunSpending except, int order) {
     return chargedTo(dataset).values().stream()
         .filter(run -> run != except)
-        .mapToDouble(
-            run ->
-                isUnderWay(run) && run.plan.whole()
-                    ? run.with(run.plan, Math.max(0, run.plan.length() - run.round), order)
-                    : run.spent(order))
+        .mapToDouble(run ->
+            isUnderWay(run) && run.plan.whole()
+                ? run.with(run.plan, Math.max(0, run.plan.length() - run.round), order)
+                : run.spent(order))
         .sum();
   }
 
@@ -697,16 +694,15 @@ public final class SpendAccount {
     Map<String, RunSpending> charged = chargedTo(dataset);
     double delta = budget == null ? SHOWN_DELTA : budget.delta();
     List<Entry> entries = new ArrayList<>();
-    charged.forEach(
-        (name, run) ->
-            entries.add(
-                new Entry(
-                    name,
-                    run.updates,
-                    run.judged.size(),
-                    run.missing,
-                    Accountant.epsilon(run::spent, delta),
-                    isUnderWay(run))));
+    charged.forEach((name, run) ->
+        entries.add(
+            new Entry(
+                name,
+                run.updates,
+                run.judged.size(),
+                run.missing,
+                Accountant.epsilon(run::spent, delta),
+                isUnderWay(run))));
     return new Statement(
         budget == null ? null : budget.epsilon(),
         delta,

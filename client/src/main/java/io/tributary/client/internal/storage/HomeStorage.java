@@ -279,16 +279,15 @@ public final class HomeStorage implements ClientStorage {
 
   @Override
   public void tidy(SiteName site, boolean counted, String sparedRun) {
-    privateOutboxes.forEach(
-        (run, box) -> {
-          try {
-            if (!run.equals(sparedRun) && Files.exists(home.outbox().resolve(run))) {
-              box.removeBefore(account.isOver(run) ? Integer.MAX_VALUE : log.next(run));
-            }
-          } catch (IOException e) {
-            LOG.warn("run={} cannot empty its outbox: {}", run, e.toString());
-          }
-        });
+    privateOutboxes.forEach((run, box) -> {
+      try {
+        if (!run.equals(sparedRun) && Files.exists(home.outbox().resolve(run))) {
+          box.removeBefore(account.isOver(run) ? Integer.MAX_VALUE : log.next(run));
+        }
+      } catch (IOException e) {
+        LOG.warn("run={} cannot empty its outbox: {}", run, e.toString());
+      }
+    });
   }
 
   @Override

@@ -88,15 +88,12 @@ public final class OwnScores {
         Stream.concat(Stream.of(now.main(job)), Measure.of(job).stream())
             .distinct()
             .filter(measure -> measure.isScore() || measure == Measure.LOSS)
-            .flatMap(
-                measure ->
-                    now
-                        .get(measure)
-                        .map(
-                            value ->
-                                new Score(
-                                    measure.head(job), value, first.get(measure).orElse(null)))
-                        .stream())
+            .flatMap(measure ->
+                now
+                    .get(measure)
+                    .map(value ->
+                        new Score(measure.head(job), value, first.get(measure).orElse(null)))
+                    .stream())
             .toList();
     byCheckpoint.put(key(run, digest), new Entry(FORMAT, loss, examples, summary(job, now), all));
     if (byCheckpoint.size() > MAX_CHECKPOINTS) {

@@ -55,10 +55,9 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
                 policy,
                 () ->
                     Optional.of(data)
-                        .filter(
-                            any ->
-                                !job.protectsRecords()
-                                    && PolicyChecks.objectionToModel(policy, job).isEmpty()))
+                        .filter(any ->
+                            !job.protectsRecords()
+                                && PolicyChecks.objectionToModel(policy, job).isEmpty()))
             .of(checked, wantsValues, ReleaseGate.NONE);
     // Whoever simulates has the data, and may hear what a real site keeps to itself.
     DataFindings.coarseRows(job, data, policy.leastCell())
@@ -81,13 +80,11 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         && (checked.kind() == JobExaminer.Kind.FITS
             || checked.kind() == JobExaminer.Kind.UNFIT_RECORDS)) {
       data.get()
-          .ifPresent(
-              own ->
-                  gate.commonValues(job, policy, own)
-                      .forEach(
-                          (column, values) ->
-                              answer.putCommonValues(
-                                  column, ColumnValues.newBuilder().addAllValues(values).build())));
+          .ifPresent(own ->
+              gate.commonValues(job, policy, own)
+                  .forEach((column, values) ->
+                      answer.putCommonValues(
+                          column, ColumnValues.newBuilder().addAllValues(values).build())));
     }
     return answer;
   }

@@ -184,10 +184,9 @@ public final class ClientTasks {
     this.masks =
         ports
             .masks()
-            .map(
-                given ->
-                    new SiteMasks(
-                        setup, admission.datasets(), given, storage.logs(), ports.clock(), crash));
+            .map(given ->
+                new SiteMasks(
+                    setup, admission.datasets(), given, storage.logs(), ports.clock(), crash));
     this.storage = storage;
     this.reservations = new Reservations(storage.account(setup.site()), masks);
     this.checks =

@@ -453,14 +453,13 @@ public final class ClientTraining {
     if (!task.job().asksStatistics()) {
       storage
           .ownScores()
-          .ifPresent(
-              scores ->
-                  scores.note(
-                      order.id().runId(),
-                      order.id().round(),
-                      digest(task.weights()).hex(),
-                      task.job(),
-                      evaluation));
+          .ifPresent(scores ->
+              scores.note(
+                  order.id().runId(),
+                  order.id().round(),
+                  digest(task.weights()).hex(),
+                  task.job(),
+                  evaluation));
     }
     if (Trait.POOLED_CELLS.holdsFor(task.job()) && !scoresAlone(task)) {
       return PooledAnswers.unmasked(task, evaluation);

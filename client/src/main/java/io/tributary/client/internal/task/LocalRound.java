@@ -101,10 +101,9 @@ final class LocalRound implements Algorithm.Site {
     if (note.isPresent()) {
       algorithm
           .objection(note.getAsDouble(), round)
-          .ifPresent(
-              why -> {
-                throw new TaskRefusedException(why);
-              });
+          .ifPresent(why -> {
+            throw new TaskRefusedException(why);
+          });
     }
     float[] values = algorithm.train(this);
     if (note.isPresent() && job.correctsExternally()) {

@@ -137,17 +137,16 @@ final class MaskedRepeats {
     return weights
         .get()
         .map(used::get)
-        .map(
-            run ->
-                "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights%s, %s"
-                    .formatted(
-                        run,
-                        job.model().initialWeights() == null
-                            ? " (another seed for a network, or `job clone "
-                                + jobOf(run)
-                                + " --from-head`)"
-                            : "",
-                        REMEDIES));
+        .map(run ->
+            "this site's update from this very model is in a masked sum of run %s, and a repeat could betray it: start from other weights%s, %s"
+                .formatted(
+                    run,
+                    job.model().initialWeights() == null
+                        ? " (another seed for a network, or `job clone "
+                            + jobOf(run)
+                            + " --from-head`)"
+                        : "",
+                    REMEDIES));
   }
 
   private static String jobOf(String run) {

@@ -36,11 +36,9 @@ final class WaitingChecks {
   void lookAgain() {
     sinceMillis
         .entrySet()
-        .removeIf(
-            check ->
-                answered(
-                    check.getKey(),
-                    clock.millis() - check.getValue() < TaskAdmission.ANSWER_MILLIS));
+        .removeIf(check ->
+            answered(
+                check.getKey(), clock.millis() - check.getValue() < TaskAdmission.ANSWER_MILLIS));
   }
 
   void clear() {

@@ -16,18 +16,17 @@ public final class DatasetNames {
 
   public static void requireNames(Map<String, ?> datasets) {
     Checks.range("the number of datasets", datasets.size(), 0, MAX_DATASETS);
-    datasets.forEach(
-        (name, dataset) -> {
-          if (!NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException(
-                "datasets has \"%s\", but a name must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit"
-                    .formatted(OneLine.of(name)));
-          }
-          if (dataset == null) {
-            throw new IllegalArgumentException(
-                "datasets." + name + " is empty: name a file or a directory");
-          }
-        });
+    datasets.forEach((name, dataset) -> {
+      if (!NAME.matcher(name).matches()) {
+        throw new IllegalArgumentException(
+            "datasets has \"%s\", but a name must have 1 to 63 of a-z 0-9 . _ - and start with a letter or digit"
+                .formatted(OneLine.of(name)));
+      }
+      if (dataset == null) {
+        throw new IllegalArgumentException(
+            "datasets." + name + " is empty: name a file or a directory");
+      }
+    });
   }
 
   /** Where a data set stands in the site's file. */

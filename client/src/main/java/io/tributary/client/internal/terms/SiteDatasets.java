@@ -50,14 +50,13 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
       all.put(DatasetNames.DEFAULT, new Entry(site.policy(), site.data(), null));
     }
     site.datasets()
-        .forEach(
-            (name, dataset) ->
-                all.put(
-                    name,
-                    new Entry(
-                        Objects.requireNonNullElse(dataset.policy(), site.policy()),
-                        dataset.data(),
-                        dataset.privacy())));
+        .forEach((name, dataset) ->
+            all.put(
+                name,
+                new Entry(
+                    Objects.requireNonNullElse(dataset.policy(), site.policy()),
+                    dataset.data(),
+                    dataset.privacy())));
     return new SiteDatasets(site.policy(), all);
   }
 

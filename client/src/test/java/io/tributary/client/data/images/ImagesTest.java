@@ -32,10 +32,9 @@ class ImagesTest {
 
   private static String levels(byte[] file, int white) throws IOException {
     return decode(file).stream()
-        .flatMap(
-            image ->
-                IntStream.range(0, image.width() * image.height() * image.channels())
-                    .mapToObj(i -> "" + Math.round(image.values().applyAsDouble(i) * white)))
+        .flatMap(image ->
+            IntStream.range(0, image.width() * image.height() * image.channels())
+                .mapToObj(i -> "" + Math.round(image.values().applyAsDouble(i) * white)))
         .collect(Collectors.joining(" "));
   }
 

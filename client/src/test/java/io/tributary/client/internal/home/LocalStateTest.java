@@ -36,13 +36,12 @@ final class LocalStateTest {
   @BeforeEach
   void open() {
     world = new SiteWorld(directory);
-    world.trainer.changing(
-        delta -> {
-          float[] two = new float[delta.length];
-          two[0] = 1;
-          two[1] = 0.75f;
-          return two;
-        });
+    world.trainer.changing(delta -> {
+      float[] two = new float[delta.length];
+      two[0] = 1;
+      two[1] = 0.75f;
+      return two;
+    });
   }
 
   private TaskId offer(int round, int attempt) {
@@ -54,10 +53,9 @@ final class LocalStateTest {
   /** Plays a round to its receipt, and says which value left. */
   private String sent(int round, int attempt) {
     TaskId id = offer(round, attempt);
-    world.run(
-        () ->
-            Files.exists(
-                world.home().resolve("receipts/%s/%d.receipt".formatted(TestJobs.RUN, round))));
+    world.run(() ->
+        Files.exists(
+            world.home().resolve("receipts/%s/%d.receipt".formatted(TestJobs.RUN, round))));
     world.settle();
     ByteBuffer entry =
         ByteBuffer.wrap(world.coordinator.uploads.get(id).bytes()).order(ByteOrder.LITTLE_ENDIAN);
@@ -124,12 +122,10 @@ final class LocalStateTest {
     Files.delete(state.resolve("2.next"));
 
     TaskId unused = offer(3, 1);
-    world.run(
-        () ->
-            world.coordinator.received.stream()
-                .anyMatch(
-                    message ->
-                        message.getTaskAnswer().getRefused().getReason().contains("is missing")));
+    world.run(() ->
+        world.coordinator.received.stream()
+            .anyMatch(message ->
+                message.getTaskAnswer().getRefused().getReason().contains("is missing")));
     assertThat(world.trainer.trained()).hasSize(2);
 
     Files.delete(state.resolve("1.next"));
@@ -164,12 +160,10 @@ final class LocalStateTest {
     Files.write(file, bytes);
 
     TaskId unused = offer(2, 1);
-    world.run(
-        () ->
-            world.coordinator.received.stream()
-                .anyMatch(
-                    message ->
-                        message.getTaskAnswer().getRefused().getReason().contains("is damaged")));
+    world.run(() ->
+        world.coordinator.received.stream()
+            .anyMatch(message ->
+                message.getTaskAnswer().getRefused().getReason().contains("is damaged")));
 
     assertThat(world.trainer.trained()).hasSize(1);
     assertThat(file).hasBinaryContent(bytes);

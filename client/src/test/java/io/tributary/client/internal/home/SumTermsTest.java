@@ -13,14 +13,14 @@ class SumTermsTest {
     return SumTerms.of(
         JobSpec.fromYaml(
             """
-        name: a
-        rounds: 1
-        model: {preset: logistic-regression}
-        data: {features: [{name: %s, range: [0, 1]}], label: {name: %s, classes: [a, b]}}
-        local: {learning-rate: 1, steps: 1}
-        round: {cohort: %s, quorum: %s}
-        privacy: {masked: true, %s}
-        """
+            name: a
+            rounds: 1
+            model: {preset: logistic-regression}
+            data: {features: [{name: %s, range: [0, 1]}], label: {name: %s, classes: [a, b]}}
+            local: {learning-rate: 1, steps: 1}
+            round: {cohort: %s, quorum: %s}
+            privacy: {masked: true, %s}
+            """
                 .formatted(feature, label, sites.length(), quorum, privacy)),
         sites.chars().mapToObj(site -> new SiteName(Character.toString(site))).toList());
   }

@@ -125,11 +125,10 @@ final class TaskRunnerTest {
     Ticket first = submit(cooperative());
     assertThat(started.await(120, TimeUnit.SECONDS)).isTrue();
     AtomicBoolean secondRan = new AtomicBoolean();
-    submit(
-        control -> {
-          secondRan.set(true);
-          return "second";
-        });
+    submit(control -> {
+      secondRan.set(true);
+      return "second";
+    });
     submit(control -> "third");
     assertThat(awaitEnding()).isEqualTo(new Ending.Cancelled<>());
 
@@ -160,20 +159,18 @@ final class TaskRunnerTest {
 
   @Test
   void tellsARefusalsReason() throws Exception {
-    submit(
-        control -> {
-          throw new TaskRefusedException("too short");
-        });
+    submit(control -> {
+      throw new TaskRefusedException("too short");
+    });
 
     assertThat(awaitEnding()).isEqualTo(new Ending.Refused<>("too short"));
   }
 
   @Test
   void saysThatItsDiskFailedButNamesNoPath() throws Exception {
-    submit(
-        control -> {
-          throw new IOException("/secret/update: No space left on device");
-        });
+    submit(control -> {
+      throw new IOException("/secret/update: No space left on device");
+    });
 
     assertThat(awaitEnding())
         .isEqualTo(new Ending.Refused<>("this site cannot read or write its disk"));
@@ -181,10 +178,9 @@ final class TaskRunnerTest {
 
   @Test
   void survivesAnyErrorOfItsWork() throws Exception {
-    submit(
-        control -> {
-          throw new UnsatisfiedLinkError("/secret/lib.so");
-        });
+    submit(control -> {
+      throw new UnsatisfiedLinkError("/secret/lib.so");
+    });
     assertThat(awaitEnding())
         .isEqualTo(new Ending.Refused<>("training failed: UnsatisfiedLinkError"));
 
@@ -194,10 +190,9 @@ final class TaskRunnerTest {
 
   @Test
   void saysThatMemoryRanOut() throws Exception {
-    submit(
-        control -> {
-          throw new OutOfMemoryError("heap");
-        });
+    submit(control -> {
+      throw new OutOfMemoryError("heap");
+    });
 
     assertThat(awaitEnding()).isEqualTo(new Ending.Refused<>("the site ran out of memory"));
   }

@@ -54,9 +54,8 @@ final class UpdateTermsTest {
 
   @Test
   void doesNotTakeAnUpdateOfAnotherLength() {
-    assertThatThrownBy(
-            () ->
-                terms(UpdateRules.DEFAULT).prepare(new LocalUpdate(new float[3], 2_000, Map.of())))
+    assertThatThrownBy(() ->
+            terms(UpdateRules.DEFAULT).prepare(new LocalUpdate(new float[3], 2_000, Map.of())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("gave 3 values");
   }

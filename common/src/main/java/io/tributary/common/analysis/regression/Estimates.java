@@ -65,11 +65,8 @@ final class Estimates {
         IntStream.range(0, size).mapToObj(i -> Vectors.combined(root, unscaling(i), size)).toList();
     List<List<Double>> covariance =
         errors.stream()
-            .map(
-                one ->
-                    errors.stream()
-                        .map(other -> scaledDispersion * Vectors.dot(one, other))
-                        .toList())
+            .map(one ->
+                errors.stream().map(other -> scaledDispersion * Vectors.dot(one, other)).toList())
             .toList();
     double confidence = plan.rules().confidenceLevel();
     double width =
@@ -202,11 +199,10 @@ final class Estimates {
 
   private List<ChiSquaredTest> termTests() {
     return fit.byTerm(predictors).entrySet().stream()
-        .filter(
-            term ->
-                method != Method.LINEAR
-                    && term.getValue().size() > 1
-                    && predictor(term.getValue().get(0)).kind() == Predictor.Kind.DERIVED)
+        .filter(term ->
+            method != Method.LINEAR
+                && term.getValue().size() > 1
+                && predictor(term.getValue().get(0)).kind() == Predictor.Kind.DERIVED)
         .map(term -> wald(term.getKey(), term.getValue()))
         .toList();
   }
@@ -216,11 +212,10 @@ final class Estimates {
         new Cholesky(
             places.size(),
             places.stream()
-                .flatMapToDouble(
-                    i ->
-                        places.stream()
-                            .filter(j -> j <= i)
-                            .mapToDouble(j -> Vectors.dot(root[i], root[j])))
+                .flatMapToDouble(i ->
+                    places.stream()
+                        .filter(j -> j <= i)
+                        .mapToDouble(j -> Vectors.dot(root[i], root[j])))
                 .toArray());
     return Distributions.chiSquared(
         name,

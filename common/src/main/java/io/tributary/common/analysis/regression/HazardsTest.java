@@ -37,14 +37,9 @@ record HazardsTest(@Nullable List<ChiSquaredTest> tests) {
     List<double[]> basis = IntStream.range(0, size).mapToObj(i -> Vectors.unit(i, size)).toList();
     List<ChiSquaredTest> tests = new ArrayList<>();
     fit.byTerm(predictors)
-        .forEach(
-            (term, places) ->
-                test(
-                        term,
-                        byPower,
-                        basis,
-                        places.stream().map(i -> fit.inBasis(basis.get(i))).toList())
-                    .ifPresent(tests::add));
+        .forEach((term, places) ->
+            test(term, byPower, basis, places.stream().map(i -> fit.inBasis(basis.get(i))).toList())
+                .ifPresent(tests::add));
     test("global", byPower, basis, basis).ifPresent(tests::add);
     return new HazardsTest(tests);
   }

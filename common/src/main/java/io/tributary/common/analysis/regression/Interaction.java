@@ -10,9 +10,8 @@ record Interaction(Variable first, Variable second) {
   static List<Interaction> of(AnalysisRules rules) {
     return Stream.ofNullable(rules.interactions())
         .flatMap(List::stream)
-        .map(
-            names ->
-                rules.covariates().stream().filter(each -> names.contains(each.name())).toList())
+        .map(names ->
+            rules.covariates().stream().filter(each -> names.contains(each.name())).toList())
         .map(pair -> new Interaction(pair.get(0), pair.get(1)))
         .toList();
   }

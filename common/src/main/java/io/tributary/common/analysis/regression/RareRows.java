@@ -153,29 +153,25 @@ sealed interface RareRows {
         Collections.nCopies(2, nearlyConstant(number, "")),
         rows ->
             IntStream.of(0, 1)
-                .mapToLong(
-                    usual ->
-                        DoubleStream.of(rows.column(number.name()))
-                            .filter(value -> value != usual)
-                            .count())
+                .mapToLong(usual ->
+                    DoubleStream.of(rows.column(number.name()))
+                        .filter(value -> value != usual)
+                        .count())
                 .toArray());
   }
 
   private static List<RareRows> withinCells(Variable number, Variable cut) {
     List<String> names = number.values() == null && isCut(cut) ? cellNames(cut) : List.of();
     return IntStream.range(0, names.size())
-        .mapToObj(
-            cell ->
-                values(
-                    number,
-                    " with " + names.get(cell),
-                    rows -> {
-                      int[] cells = cellsOf(cut, rows);
-                      return rows.select(
-                          IntStream.range(0, cells.length)
-                              .filter(row -> cells[row] == cell)
-                              .toArray());
-                    }))
+        .mapToObj(cell ->
+            values(
+                number,
+                " with " + names.get(cell),
+                rows -> {
+                  int[] cells = cellsOf(cut, rows);
+                  return rows.select(
+                      IntStream.range(0, cells.length).filter(row -> cells[row] == cell).toArray());
+                }))
         .toList();
   }
 
@@ -200,11 +196,10 @@ sealed interface RareRows {
     double[] first = rows.column(pair.first().name());
     double[] second = rows.column(pair.second().name());
     return IntStream.range(0, first.length)
-        .mapToLong(
-            row ->
-                key.applyAsLong(
-                    Factor.transformed(pair.first(), first[row]),
-                    Factor.transformed(pair.second(), second[row])))
+        .mapToLong(row ->
+            key.applyAsLong(
+                Factor.transformed(pair.first(), first[row]),
+                Factor.transformed(pair.second(), second[row])))
         .toArray();
   }
 
@@ -216,29 +211,27 @@ sealed interface RareRows {
   private static List<String> cellNames(Variable cut) {
     List<Double> knots = cut.knots();
     return Factor.of(cut).stream()
-        .map(
-            cell ->
-                knots == null
-                    ? cell.name()
-                    : cut.name()
-                        + (cell.index() == 0 ? "" : " above " + Word.of(knots.get(cell.index())))
-                        + (cell.index() == knots.size() - 2
-                            ? ""
-                            : " up to " + Word.of(knots.get(cell.index() + 1))))
+        .map(cell ->
+            knots == null
+                ? cell.name()
+                : cut.name()
+                    + (cell.index() == 0 ? "" : " above " + Word.of(knots.get(cell.index())))
+                    + (cell.index() == knots.size() - 2
+                        ? ""
+                        : " up to " + Word.of(knots.get(cell.index() + 1))))
         .toList();
   }
 
   private static int[] cellsOf(Variable cut, SiteRows rows) {
     List<Double> knots = cut.knots();
     return DoubleStream.of(rows.column(cut.name()))
-        .mapToInt(
-            value ->
-                knots == null
-                    ? (int) value
-                    : (int)
-                        knots.subList(1, knots.size() - 1).stream()
-                            .filter(knot -> knot < value)
-                            .count())
+        .mapToInt(value ->
+            knots == null
+                ? (int) value
+                : (int)
+                    knots.subList(1, knots.size() - 1).stream()
+                        .filter(knot -> knot < value)
+                        .count())
         .toArray();
   }
 
@@ -247,11 +240,10 @@ sealed interface RareRows {
     List<String> names =
         cuts.stream()
             .map(RareRows::cellNames)
-            .reduce(
-                (outer, inner) ->
-                    outer.stream()
-                        .flatMap(one -> inner.stream().map(other -> one + " with " + other))
-                        .toList())
+            .reduce((outer, inner) ->
+                outer.stream()
+                    .flatMap(one -> inner.stream().map(other -> one + " with " + other))
+                    .toList())
             .orElseThrow();
     return new Cells(
         names.stream().map(name -> name + " is rarer: " + remedy).toList(),

@@ -67,22 +67,20 @@ final class RegressionSite implements Analysis.Site<RegressionState> {
     List<Predictor> predictors = Predictor.all(plan);
     double[][] x =
         newton.terms().stream()
-            .map(
-                term ->
-                    columns.computeIfAbsent(
-                        term, any -> predictors.get(term).values(rows, census, place)))
+            .map(term ->
+                columns.computeIfAbsent(
+                    term, any -> predictors.get(term).values(rows, census, place)))
             .toArray(double[][]::new);
     double[] eta = Vectors.combined(x, Vectors.array(newton.beta()), rows.count());
     double[][] by =
         newton.basis().isEmpty()
             ? x
             : IntStream.range(0, x.length)
-                .mapToObj(
-                    j ->
-                        Vectors.combined(
-                            x,
-                            newton.basis().stream().mapToDouble(row -> row.get(j)).toArray(),
-                            rows.count()))
+                .mapToObj(j ->
+                    Vectors.combined(
+                        x,
+                        newton.basis().stream().mapToDouble(row -> row.get(j)).toArray(),
+                        rows.count()))
                 .toArray(double[][]::new);
     AnalysisRules rules = plan.rules();
     return followUp == null

@@ -51,11 +51,10 @@ public final class AnalysisReport {
   /** Of a model directory; empty unless it holds an analysis that has a result. */
   public static Optional<AnalysisReport> in(Path models) {
     return AnalysisState.in(new ModelDirectory(models))
-        .flatMap(
-            state ->
-                state
-                    .result()
-                    .map(result -> new AnalysisReport(state.header().plan().rules(), result)));
+        .flatMap(state ->
+            state
+                .result()
+                .map(result -> new AnalysisReport(state.header().plan().rules(), result)));
   }
 
   /** Every figure at full precision. */
@@ -95,12 +94,11 @@ public final class AnalysisReport {
             "rows", rows.used() + " used, " + rows.dropped() + " left out for missing values",
             "sites",
                 result.sites().stream()
-                    .map(
-                        site ->
-                            site
-                                + (rows.usedBySite().containsKey(site)
-                                    ? " (" + rows.usedBySite().get(site) + ")"
-                                    : ""))
+                    .map(site ->
+                        site
+                            + (rows.usedBySite().containsKey(site)
+                                ? " (" + rows.usedBySite().get(site) + ")"
+                                : ""))
                     .collect(Collectors.joining(", ")),
             "rounds",
                 result.rounds()

@@ -58,10 +58,9 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
   private boolean isEffect(Term term) {
     return !term.term().equals(Regression.INTERCEPT)
         && rules.covariates().stream()
-            .noneMatch(
-                each ->
-                    each.knots() != null
-                        && (":" + term.column() + ":").contains(":" + each.name() + ":"));
+            .noneMatch(each ->
+                each.knots() != null
+                    && (":" + term.column() + ":").contains(":" + each.name() + ":"));
   }
 
   private String outcome() {
@@ -83,14 +82,13 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
               measure() + " (" + level() + " CI)",
               fit.ratio() != null,
               effects.stream()
-                  .map(
-                      term ->
-                          new ForestPlot.Row(
-                              term.term(),
-                              term.estimate(),
-                              term.lower(),
-                              term.upper(),
-                              effect(term).text()))
+                  .map(term ->
+                      new ForestPlot.Row(
+                          term.term(),
+                          term.estimate(),
+                          term.lower(),
+                          term.upper(),
+                          effect(term).text()))
                   .toList()));
     }
     sections.add(goodness());
@@ -206,10 +204,8 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
                     : ", with the covariates " + covariates + "."));
     Stream.ofNullable(rules.interactions())
         .flatMap(List::stream)
-        .forEach(
-            pair ->
-                text.append(
-                    " The model had the interaction of " + String.join(" and ", pair) + "."));
+        .forEach(pair ->
+            text.append(" The model had the interaction of " + String.join(" and ", pair) + "."));
     if (!fit.proportionalHazards().isEmpty()) {
       text.append(
           " Proportional hazards were assessed by the score test of Grambsch and Therneau, against effects that are linear in time.");

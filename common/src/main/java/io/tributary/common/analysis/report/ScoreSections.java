@@ -93,15 +93,14 @@ public final class ScoreSections {
             "PPV",
             "NPV"),
         thresholds.stream()
-            .map(
-                row ->
-                    Sheet.row(
-                        new Sheet.Figure(row.threshold(), brief(row.threshold())),
-                        Figures.figure(row.flagged()),
-                        Figures.figure(row.sensitivity()),
-                        Figures.figure(row.specificity()),
-                        Figures.figure(row.ppv()),
-                        Figures.figure(row.npv())))
+            .map(row ->
+                Sheet.row(
+                    new Sheet.Figure(row.threshold(), brief(row.threshold())),
+                    Figures.figure(row.flagged()),
+                    Figures.figure(row.sensitivity()),
+                    Figures.figure(row.specificity()),
+                    Figures.figure(row.ppv()),
+                    Figures.figure(row.npv())))
             .toList(),
         List.of("threshold", "flagged", "sensitivity", "specificity", "ppv", "npv"),
         /* collapsed= */ of == null);

@@ -58,15 +58,14 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
             "Median survival",
             List.of("group", "n", "events", "median", "lower " + level(), "upper " + level()),
             curves.stream()
-                .map(
-                    curve ->
-                        row(
-                            name(curve),
-                            curve.rows(),
-                            Figures.count(curve.events()),
-                            median(curve, curve.median()),
-                            median(curve, curve.medianLower()),
-                            median(curve, curve.medianUpper())))
+                .map(curve ->
+                    row(
+                        name(curve),
+                        curve.rows(),
+                        Figures.count(curve.events()),
+                        median(curve, curve.median()),
+                        median(curve, curve.medianLower()),
+                        median(curve, curve.medianUpper())))
                 .toList()));
     sections.addAll(
         Figures.tests(
@@ -96,12 +95,11 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
                     .map(at -> Figures.exact(at.time()).text()))
             .toList(),
         found.curves().stream()
-            .map(
-                curve ->
-                    Stream.<Object>concat(
-                            Stream.of(name(curve)),
-                            curve.numbersAtRisk().stream().map(at -> Figures.count(at.count())))
-                        .toList())
+            .map(curve ->
+                Stream.<Object>concat(
+                        Stream.of(name(curve)),
+                        curve.numbersAtRisk().stream().map(at -> Figures.count(at.count())))
+                    .toList())
             .toList());
   }
 

@@ -58,12 +58,9 @@ record TableOneView(AnalysisRules rules, TableOne found) implements FindingsView
     return Stream.of(
             Stream.of(found.all()),
             found.groups().stream()
-                .map(
-                    group ->
-                        new Part(
-                            rules.group().name() + "=" + group.name(),
-                            group.rows(),
-                            group.columns())),
+                .map(group ->
+                    new Part(
+                        rules.group().name() + "=" + group.name(), group.rows(), group.columns())),
             found.sites().stream())
         .flatMap(some -> some);
   }
@@ -115,12 +112,11 @@ record TableOneView(AnalysisRules rules, TableOne found) implements FindingsView
       lines.add(line(all.name() + ", median [Q1, Q3]", cells.stream().map(TableOneView::median)));
     }
     IntStream.range(0, all.levels().size())
-        .forEach(
-            level ->
-                lines.add(
-                    line(
-                        all.name() + "=" + all.levels().get(level).value() + ", n (%)",
-                        cells.stream().map(cell -> count(cell, level)))));
+        .forEach(level ->
+            lines.add(
+                line(
+                    all.name() + "=" + all.levels().get(level).value() + ", n (%)",
+                    cells.stream().map(cell -> count(cell, level)))));
     if (all.missing() > 0) {
       lines.add(line(all.name() + ", missing", cells.stream().map(Summary::missing)));
     }
@@ -180,18 +176,17 @@ record TableOneView(AnalysisRules rules, TableOne found) implements FindingsView
     for (Part part : parts().toList()) {
       for (Summary column : part.columns()) {
         numbers(column)
-            .forEach(
-                (statistic, value) ->
-                    rows.add(
-                        row(
-                            part.name(),
-                            column.name(),
-                            statistic,
-                            new Figure(
-                                value,
-                                value == null
-                                    ? absent(column)
-                                    : Figures.exact(value.doubleValue()).text()))));
+            .forEach((statistic, value) ->
+                rows.add(
+                    row(
+                        part.name(),
+                        column.name(),
+                        statistic,
+                        new Figure(
+                            value,
+                            value == null
+                                ? absent(column)
+                                : Figures.exact(value.doubleValue()).text()))));
       }
     }
     for (int column = 0; hasGroups() && column < found.all().columns().size(); column++) {

@@ -82,13 +82,12 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             "Feature importance",
             List.of("covariate", "share of gain", "splits", "missing values"),
             found.importance().stream()
-                .map(
-                    each ->
-                        Sheet.row(
-                            each.column(),
-                            figure(each.gainShare()),
-                            each.splits(),
-                            found.rows().missing().getOrDefault(each.column(), 0L)))
+                .map(each ->
+                    Sheet.row(
+                        each.column(),
+                        figure(each.gainShare()),
+                        each.splits(),
+                        found.rows().missing().getOrDefault(each.column(), 0L)))
                 .toList()));
     return sections;
   }
@@ -158,13 +157,12 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             "Depths tried",
             List.of("depth", "best iteration", "validation " + found.metric(), "chosen"),
             tuning.tried().stream()
-                .map(
-                    each ->
-                        Sheet.row(
-                            each.depth(),
-                            each.iterations(),
-                            figure(each.validationLoss()),
-                            each.depth() == tuning.depth() ? "yes" : "no"))
+                .map(each ->
+                    Sheet.row(
+                        each.depth(),
+                        each.iterations(),
+                        figure(each.validationLoss()),
+                        each.depth() == tuning.depth() ? "yes" : "no"))
                 .toList()),
         new Sheet.Prose(
             "Tuning",
@@ -201,12 +199,9 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             "Learning curve",
             List.of("iteration", "training " + found.metric(), "validation " + found.metric()),
             IntStream.range(0, losses.size())
-                .mapToObj(
-                    i ->
-                        Sheet.row(
-                            i,
-                            figure(losses.get(i).training()),
-                            figure(losses.get(i).validation())))
+                .mapToObj(i ->
+                    Sheet.row(
+                        i, figure(losses.get(i).training()), figure(losses.get(i).validation())))
                 .toList()));
   }
 

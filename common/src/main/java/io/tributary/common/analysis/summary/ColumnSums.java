@@ -42,12 +42,11 @@ final class ColumnSums {
     least = siteBound(plan.rules());
     sorted =
         parts.stream()
-            .map(
-                rows ->
-                    DoubleStream.of(rows.column(column.name()))
-                        .filter(value -> !Double.isNaN(value))
-                        .sorted()
-                        .toArray())
+            .map(rows ->
+                DoubleStream.of(rows.column(column.name()))
+                    .filter(value -> !Double.isNaN(value))
+                    .sorted()
+                    .toArray())
             .toList();
     levels = parts.stream().map(rows -> number ? new long[0] : rows.levelCounts(column)).toList();
     unsafe =

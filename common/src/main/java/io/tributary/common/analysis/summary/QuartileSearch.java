@@ -70,13 +70,12 @@ final class QuartileSearch {
 
   static List<Long> narrowed(List<Long> keys, long count, int round, SumReader sums) {
     return IntStream.range(0, SEARCHES)
-        .mapToObj(
-            search ->
-                keys.get(search)
-                    + (LongStream.of(sums.wholes(THRESHOLDS))
-                            .filter(upTo -> upTo <= rank(search, count))
-                            .count()
-                        << shift(round)))
+        .mapToObj(search ->
+            keys.get(search)
+                + (LongStream.of(sums.wholes(THRESHOLDS))
+                        .filter(upTo -> upTo <= rank(search, count))
+                        .count()
+                    << shift(round)))
         .toList();
   }
 

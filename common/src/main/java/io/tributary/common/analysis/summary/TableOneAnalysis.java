@@ -162,9 +162,8 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
         List.of(),
         pooledParts.stream()
             .flatMap(any -> columns.stream())
-            .map(
-                column ->
-                    Collections.nCopies(column.values() == null ? QuartileSearch.SEARCHES : 0, 0L))
+            .map(column ->
+                Collections.nCopies(column.values() == null ? QuartileSearch.SEARCHES : 0, 0L))
             .toList(),
         null);
   }
@@ -262,12 +261,11 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
     List<List<Summary>> byColumn =
         columns.stream().map(column -> ColumnSums.read(plan, column, rows, sums)).toList();
     return IntStream.range(0, rows.length)
-        .mapToObj(
-            part ->
-                new Part(
-                    names.get(part),
-                    rows[part],
-                    byColumn.stream().map(column -> column.get(part)).toList()))
+        .mapToObj(part ->
+            new Part(
+                names.get(part),
+                rows[part],
+                byColumn.stream().map(column -> column.get(part)).toList()))
         .toList();
   }
 
@@ -276,14 +274,13 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
         site.name(),
         site.rows(),
         site.columns().stream()
-            .map(
-                column ->
-                    ColumnSums.with(
-                        column,
-                        rules.cellBound(),
-                        exactly(sums.real()),
-                        exactly(sums.real()),
-                        exactly(sums.real())))
+            .map(column ->
+                ColumnSums.with(
+                    column,
+                    rules.cellBound(),
+                    exactly(sums.real()),
+                    exactly(sums.real()),
+                    exactly(sums.real())))
             .toList());
   }
 
@@ -309,10 +306,9 @@ public final class TableOneAnalysis implements Analysis<TableOneAnalysis.State> 
         found.name(),
         found.rows(),
         IntStream.range(0, columns.size())
-            .mapToObj(
-                c ->
-                    withPooledQuartiles(
-                        found.columns().get(c), state.keys().get(part * columns.size() + c)))
+            .mapToObj(c ->
+                withPooledQuartiles(
+                    found.columns().get(c), state.keys().get(part * columns.size() + c)))
             .toList());
   }
 

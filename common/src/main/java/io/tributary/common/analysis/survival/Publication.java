@@ -50,16 +50,15 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
     return new Publication(
         IntStream.range(0, groups.size())
             .filter(g -> table.atRisk(0, g) > 0)
-            .mapToObj(
-                g ->
-                    curve(
-                        rules,
-                        table,
-                        g,
-                        times.subList(0, counted),
-                        whole,
-                        format,
-                        showsExpected ? table.events(0, counted, g) - logRank.excess(g) : null))
+            .mapToObj(g ->
+                curve(
+                    rules,
+                    table,
+                    g,
+                    times.subList(0, counted),
+                    whole,
+                    format,
+                    showsExpected ? table.events(0, counted, g) - logRank.excess(g) : null))
             .toList(),
         whole && mayTest(rules, table) ? logRank.test("log-rank") : null);
   }
@@ -143,11 +142,10 @@ record Publication(List<Curve> curves, @Nullable ChiSquaredTest logRank) {
             curve.points().stream().map(at -> withAtRisk(at, remaining.get(at.time()))).toList()),
         "numbers-at-risk",
         curve.numbersAtRisk().stream()
-            .map(
-                at ->
-                    Long.valueOf(0).equals(at.count())
-                        ? at
-                        : new AtRisk(at.time(), remaining.get(at.time())))
+            .map(at ->
+                Long.valueOf(0).equals(at.count())
+                    ? at
+                    : new AtRisk(at.time(), remaining.get(at.time())))
             .toList());
   }
 

@@ -50,10 +50,9 @@ final class CutSearch {
   /** For each covariate, the least key that each of its quantiles may have. */
   static List<List<Integer>> start(TreePlan plan) {
     return IntStream.range(0, plan.columns)
-        .mapToObj(
-            c ->
-                Collections.nCopies(
-                    plan.isCategory(c) ? 0 : plan.trees.maxBins() - 1, Integer.MIN_VALUE))
+        .mapToObj(c ->
+            Collections.nCopies(
+                plan.isCategory(c) ? 0 : plan.trees.maxBins() - 1, Integer.MIN_VALUE))
         .toList();
   }
 

@@ -44,9 +44,8 @@ final class TreeCodec implements StateCodec<TreeState> {
     long cuts = Integer.BYTES * (plan.columns + (long) plan.numbers.length * plan.trees.maxBins());
     long iteration =
         IntStream.of(plan.depths)
-            .mapToLong(
-                depth ->
-                    plan.outputs * ((2L * NODE_BYTES + SPLIT_BYTES) << depth) + 2 * Double.BYTES)
+            .mapToLong(depth ->
+                plan.outputs * ((2L * NODE_BYTES + SPLIT_BYTES) << depth) + 2 * Double.BYTES)
             .sum();
     return (int)
         Math.min(

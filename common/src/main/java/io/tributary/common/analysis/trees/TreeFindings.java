@@ -76,10 +76,8 @@ record TreeFindings(TreePlan plan, TreeState state) {
                 chosen.depth(),
                 iterations,
                 state.candidates().stream()
-                    .map(
-                        each ->
-                            new BoostedTrees.Trial(
-                                each.depth(), each.best(), each.loss(each.best())))
+                    .map(each ->
+                        new BoostedTrees.Trial(each.depth(), each.best(), each.loss(each.best())))
                     .toList())
             : null);
   }
@@ -98,10 +96,9 @@ record TreeFindings(TreePlan plan, TreeState state) {
     }
     double all = Math.max(Double.MIN_NORMAL, Arrays.stream(gains).sum());
     return IntStream.range(0, plan.columns)
-        .mapToObj(
-            c ->
-                new BoostedTrees.Importance(
-                    plan.rules.covariates().get(c).name(), splits[c], gains[c] / all))
+        .mapToObj(c ->
+            new BoostedTrees.Importance(
+                plan.rules.covariates().get(c).name(), splits[c], gains[c] / all))
         .sorted(Comparator.comparingDouble(BoostedTrees.Importance::gainShare).reversed())
         .toList();
   }

@@ -53,9 +53,8 @@ final class TreeRows {
       return all.column(plan.trees.validationColumn());
     }
     return LongStream.of(all.patients().length > 0 ? all.patients() : hashes(plan, all))
-        .mapToDouble(
-            hash ->
-                new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
+        .mapToDouble(hash ->
+            new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
         .toArray();
   }
 

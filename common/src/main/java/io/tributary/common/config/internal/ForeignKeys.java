@@ -98,10 +98,9 @@ public final class ForeignKeys {
       }
     }
     return key(name)
-        .map(
-            key ->
-                "the key is %s, %s".formatted(key.path(), place(key.path()))
-                    + (key.remark().isEmpty() ? "" : ". " + key.remark()));
+        .map(key ->
+            "the key is %s, %s".formatted(key.path(), place(key.path()))
+                + (key.remark().isEmpty() ? "" : ". " + key.remark()));
   }
 
   /** Returns our word for this name, without the groups that it stands in. */

@@ -46,38 +46,35 @@ class KaplanMeierTest {
   private static List<double[]> rows(List<Patient> patients) {
     Random random = new Random(1);
     return patients.stream()
-        .map(
-            each -> {
-              int age = random.nextInt(400, 800);
-              return new double[] {
-                (age + 10 * each.time) / 10.0 - age * 0.1, each.group, each.died ? 1 : 0, each.site
-              };
-            })
+        .map(each -> {
+          int age = random.nextInt(400, 800);
+          return new double[] {
+            (age + 10 * each.time) / 10.0 - age * 0.1, each.group, each.died ? 1 : 0, each.site
+          };
+        })
         .toList();
   }
 
   private static List<Patient> cohort(
       Random random, int size, int sites, double[] lives, double[] followed) {
     return IntStream.range(0, size)
-        .mapToObj(
-            i -> {
-              double dies = random.nextExponential() * lives[i % 2];
-              double leaves = random.nextDouble() * followed[i % 2];
-              return new Patient(
-                  (int) Math.min(dies, leaves), i % 2, dies < leaves, random.nextInt(sites));
-            })
+        .mapToObj(i -> {
+          double dies = random.nextExponential() * lives[i % 2];
+          double leaves = random.nextDouble() * followed[i % 2];
+          return new Patient(
+              (int) Math.min(dies, leaves), i % 2, dies < leaves, random.nextInt(sites));
+        })
         .toList();
   }
 
   private static List<Patient> onGrid(List<Patient> patients, int step, int end) {
     return patients.stream()
-        .map(
-            each ->
-                new Patient(
-                    each.time > end ? BEYOND : (each.time + step - 1) / step * step,
-                    each.group,
-                    each.died && each.time <= end,
-                    each.site))
+        .map(each ->
+            new Patient(
+                each.time > end ? BEYOND : (each.time + step - 1) / step * step,
+                each.group,
+                each.died && each.time <= end,
+                each.site))
         .toList();
   }
 
@@ -289,10 +286,8 @@ class KaplanMeierTest {
           Stream.concat(
                   curve.numbersAtRisk().stream().map(SurvivalCurves.AtRisk::count),
                   curve.points().stream()
-                      .flatMap(
-                          point ->
-                              Stream.of(
-                                  point.atRisk(), Math.round(point.survival() * curve.rows()))))
+                      .flatMap(point ->
+                          Stream.of(point.atRisk(), Math.round(point.survival() * curve.rows()))))
               .filter(Objects::nonNull)
               .toList();
       assertThat(alive)

@@ -183,13 +183,12 @@ final class AdminApi {
     }
     return jobs.list()
         .thenApply(all -> seenBy(asker, all))
-        .thenApply(
-            own ->
-                own.stream()
-                    .filter(job -> ShownState.of(job.state()) == ShownState.RUNNING)
-                    .min(Comparator.comparing(job -> JobViews.state(job) == ShownState.WAITING))
-                    .or(() -> own.stream().reduce((older, newer) -> newer))
-                    .orElseThrow(JobViews::noneYet))
+        .thenApply(own ->
+            own.stream()
+                .filter(job -> ShownState.of(job.state()) == ShownState.RUNNING)
+                .min(Comparator.comparing(job -> JobViews.state(job) == ShownState.WAITING))
+                .or(() -> own.stream().reduce((older, newer) -> newer))
+                .orElseThrow(JobViews::noneYet))
         .thenCompose(job -> jobs.show(job.job()))
         .thenApply(JobDetails::status);
   }
@@ -198,9 +197,8 @@ final class AdminApi {
     return seen(
         jobs.list()
             .thenApply(all -> seenBy(asker, all))
-            .thenApply(
-                all ->
-                    asker.site() == null ? all : all.stream().map(AdminApi::forSteward).toList()));
+            .thenApply(all ->
+                asker.site() == null ? all : all.stream().map(AdminApi::forSteward).toList()));
   }
 
   /** A reason may name other sites. */
@@ -216,15 +214,14 @@ final class AdminApi {
     String site = call.visitor().site();
     return seen(
         jobs.spec(call.name())
-            .thenApply(
-                job -> {
-                  if (site != null && AdminServer.excludes(job, site)) {
-                    throw UserErrorException.refused(
-                        "job %s is for other sites than %s: ask an operator about it"
-                            .formatted(job.name(), site));
-                  }
-                  return form.apply(job);
-                }));
+            .thenApply(job -> {
+              if (site != null && AdminServer.excludes(job, site)) {
+                throw UserErrorException.refused(
+                    "job %s is for other sites than %s: ask an operator about it"
+                        .formatted(job.name(), site));
+              }
+              return form.apply(job);
+            }));
   }
 
   private static List<?> tensors(JobSpec job) {
@@ -381,27 +378,25 @@ final class AdminApi {
             submit
                 .apply(submission, submitter(asker))
                 .whenComplete((view, refusal) -> awaited.submitted(job))
-                .thenApply(
-                    view -> {
-                      books
-                          .audit()
-                          .note(
-                              asker.who(),
-                              "submitted",
-                              "run",
-                              view.runId(),
-                              "job",
-                              FileDigests.of(job));
-                      return view;
-                    }),
+                .thenApply(view -> {
+                  books
+                      .audit()
+                      .note(
+                          asker.who(),
+                          "submitted",
+                          "run",
+                          view.runId(),
+                          "job",
+                          FileDigests.of(job));
+                  return view;
+                }),
             CHANGE_TIMEOUT_MILLIS,
             201)
-        .orElseGet(
-            () ->
-                Answer.error(
-                    503,
-                    "the coordinator is too busy to say whether it has taken the job: `tributary"
-                        + " job list` tells"));
+        .orElseGet(() ->
+            Answer.error(
+                503,
+                "the coordinator is too busy to say whether it has taken the job: `tributary"
+                    + " job list` tells"));
   }
 
   private Answer change(String name, Function<String, CompletableFuture<JobView>> change) {

@@ -180,11 +180,10 @@ public final class AdminServer implements StudySubject, AutoCloseable {
         .findFirst()
         .or(() -> wanted.isEmpty() ? watched(all).stream().findFirst() : Optional.empty())
         .map(job -> sheet(job, all, PageServer.soon(words)))
-        .orElseGet(
-            () ->
-                wanted.isEmpty()
-                    ? LiveSheet.withoutJobs(PageServer.soon(words))
-                    : LiveSheet.unknown(wanted));
+        .orElseGet(() ->
+            wanted.isEmpty()
+                ? LiveSheet.withoutJobs(PageServer.soon(words))
+                : LiveSheet.unknown(wanted));
   }
 
   private Sheet sheet(JobView job, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
@@ -252,14 +251,9 @@ public final class AdminServer implements StudySubject, AutoCloseable {
         "Sites that are connected",
         words.values().stream().filter(Sites.LastWord::connected).count());
     if (siteNames) {
-      words.forEach(
-          (site, word) ->
-              into.gauge(
-                  "site.silence.seconds",
-                  "Since a site was last seen",
-                  word.seconds(),
-                  "site",
-                  site));
+      words.forEach((site, word) ->
+          into.gauge(
+              "site.silence.seconds", "Since a site was last seen", word.seconds(), "site", site));
     }
     for (JobView job : watched(all)) {
       JobStatus status = status(job);
@@ -271,28 +265,25 @@ public final class AdminServer implements StudySubject, AutoCloseable {
       status.history().stream()
           .filter(record -> !record.outcome().equals("aborted"))
           .reduce((earlier, later) -> later)
-          .ifPresent(
-              last -> {
-                into.gauge("round.duration.seconds", "Of the last round", last.seconds(), run);
-                into.gauge(
-                    "round.overhead.seconds",
-                    "Of the last round, while no site worked",
-                    last.overheadSeconds(),
-                    run);
-                into.gauge(
-                    "round.dropped.sites",
-                    "Asked in the last round, but not in its model",
-                    last.sites().size()
-                        - last.sites().stream()
-                            .filter(site -> site.state().equals("folded"))
-                            .count(),
-                    run);
-                into.gauge(
-                    "held.out.loss",
-                    "Of the last round: nats, or the squared error of a scaled number",
-                    loss(job, last),
-                    run);
-              });
+          .ifPresent(last -> {
+            into.gauge("round.duration.seconds", "Of the last round", last.seconds(), run);
+            into.gauge(
+                "round.overhead.seconds",
+                "Of the last round, while no site worked",
+                last.overheadSeconds(),
+                run);
+            into.gauge(
+                "round.dropped.sites",
+                "Asked in the last round, but not in its model",
+                last.sites().size()
+                    - last.sites().stream().filter(site -> site.state().equals("folded")).count(),
+                run);
+            into.gauge(
+                "held.out.loss",
+                "Of the last round: nats, or the squared error of a scaled number",
+                loss(job, last),
+                run);
+          });
     }
   }
 
@@ -323,12 +314,11 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             "Jobs",
             List.of("job", "state", "rounds"),
             all.stream()
-                .map(
-                    job ->
-                        Sheet.row(
-                            Sheet.Cell.of(job.job(), Sheet.Look.JOB),
-                            JobViews.stateName(job),
-                            job.progress()))
+                .map(job ->
+                    Sheet.row(
+                        Sheet.Cell.of(job.job(), Sheet.Look.JOB),
+                        JobViews.stateName(job),
+                        job.progress()))
                 .toList()));
     if (all.stream().anyMatch(job -> job.job().equals(wanted))) {
       JobSpec job = PageServer.soon(jobs.spec(wanted));

@@ -78,15 +78,13 @@ final class HousekeepingApi {
                         call.visitor().who(),
                         awaited.digests(),
                         other -> call.visitor().sees(other.spec().study())))
-            .thenApplyAsync(
-                done -> {
-                  eraser.erase(job);
-                  return done;
-                });
+            .thenApplyAsync(done -> {
+              eraser.erase(job);
+              return done;
+            });
     return AdminApi.done(deletion, DELETE_TIMEOUT_MILLIS, 200)
-        .orElseGet(
-            () ->
-                Answer.error(
-                    503, "the deletion takes a while, and goes on: `tributary job list` shows it"));
+        .orElseGet(() ->
+            Answer.error(
+                503, "the deletion takes a while, and goes on: `tributary job list` shows it"));
   }
 }

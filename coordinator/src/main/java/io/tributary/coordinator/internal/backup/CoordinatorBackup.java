@@ -104,12 +104,11 @@ public record CoordinatorBackup(String directory, List<Job> jobs, List<String> n
       try (ScratchDirectory scratch = ScratchDirectory.in(target.getParent(), "unfinished-backup");
           HeldFiles held = new HeldFiles()) {
         AtomicBoolean cancelled = new AtomicBoolean();
-        scratch.endFirst(
-            () -> {
-              synchronized (cancelled) {
-                cancelled.set(true);
-              }
-            });
+        scratch.endFirst(() -> {
+          synchronized (cancelled) {
+            cancelled.set(true);
+          }
+        });
         Path unfinished = scratch.path();
         BackupFiles files = new BackupFiles(written);
         List<Job> jobs = new HomeCopy(config, unfinished.resolve(HOME), files, held).write();
@@ -149,10 +148,8 @@ public record CoordinatorBackup(String directory, List<Job> jobs, List<String> n
     if (config.onEvent() != null) {
       notes.add("It has the command of on-event, but not the programs that this runs.");
     }
-    damaged.forEach(
-        file ->
-            notes.add(
-                "WARNING: " + file + " is damaged, and so is its copy. Keep the older backups."));
+    damaged.forEach(file ->
+        notes.add("WARNING: " + file + " is damaged, and so is its copy. Keep the older backups."));
     return notes;
   }
 }

@@ -119,10 +119,9 @@ final class HomeCopy {
         throw new IncompleteException("jobs were deleted meanwhile");
       }
       return ledger.jobs().stream()
-          .map(
-              job ->
-                  new CoordinatorBackup.Job(
-                      job.name(), job.state().isEnded(), JobRounds.done(ledger, job)))
+          .map(job ->
+              new CoordinatorBackup.Job(
+                  job.name(), job.state().isEnded(), JobRounds.done(ledger, job)))
           .toList();
     }
   }

@@ -70,16 +70,15 @@ public final class Successors {
   /** Counts further lost rounds that another site shows later, so that the stated epsilon grows. */
   public static synchronized void noteLateEvidence(Path home, Map<String, Integer> shownRounds) {
     StoredHistories stored = new StoredHistories(home);
-    shownRounds.forEach(
-        (run, round) -> {
-          if (stored.releasedRounds(run).filter(counted -> counted <= round).isPresent()) {
-            stored.keepReleasedRounds(run, round + 1);
-            LOG.warn(
-                "job={} had reached round {}, more than its restore allowed for: `tributary job show` states its successor's larger epsilon",
-                run,
-                round);
-          }
-        });
+    shownRounds.forEach((run, round) -> {
+      if (stored.releasedRounds(run).filter(counted -> counted <= round).isPresent()) {
+        stored.keepReleasedRounds(run, round + 1);
+        LOG.warn(
+            "job={} had reached round {}, more than its restore allowed for: `tributary job show` states its successor's larger epsilon",
+            run,
+            round);
+      }
+    });
   }
 
   /** Sites may have sent their updates for one round more than anybody shows. */

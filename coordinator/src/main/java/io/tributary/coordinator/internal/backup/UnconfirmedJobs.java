@@ -114,15 +114,14 @@ public final class UnconfirmedJobs {
         .attempt(job.runId(), round + 1)
         .or(() -> ledger.attempt(job.runId(), round))
         .map(attempt -> attempt.tasks().stream().map(task -> task.site().value()).toList())
-        .orElseGet(
-            () -> {
-              List<String> accepted =
-                  ledger.answers(job.runId()).stream()
-                      .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
-                      .map(answer -> answer.site().value())
-                      .toList();
-              return accepted.isEmpty() ? job.spec().namedSites() : accepted;
-            });
+        .orElseGet(() -> {
+          List<String> accepted =
+              ledger.answers(job.runId()).stream()
+                  .filter(answer -> answer.kind() == AnswerRow.Kind.ACCEPTED)
+                  .map(answer -> answer.site().value())
+                  .toList();
+          return accepted.isEmpty() ? job.spec().namedSites() : accepted;
+        });
   }
 
   private Path mark(JobRow job) {

@@ -94,12 +94,9 @@ public final class JobFetch {
         .map(RoundRecord::heldOut)
         .filter(each -> each != null && each.statistics() != null)
         .findFirst()
-        .orElseThrow(
-            () ->
-                UserErrorException.failed(
-                    "no site has given statistics: see `tributary job show "
-                        + job.job().job()
-                        + "`"));
+        .orElseThrow(() ->
+            UserErrorException.failed(
+                "no site has given statistics: see `tributary job show " + job.job().job() + "`"));
   }
 
   private static void writeResult(Path directory, Object figures, String text) throws IOException {

@@ -29,10 +29,9 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
   List<Plan.Alternative> to(Plan.Outline plan) {
     List<Plan.Alternative> found = new ArrayList<>();
     if (plan.notes().stream()
-        .anyMatch(
-            note ->
-                note.kind() == PlanNote.Kind.FALLBACK_FOR_SMALL_SITES
-                    || note.kind() == PlanNote.Kind.SMALL_SITES_LEFT_OUT)) {
+        .anyMatch(note ->
+            note.kind() == PlanNote.Kind.FALLBACK_FOR_SMALL_SITES
+                || note.kind() == PlanNote.Kind.SMALL_SITES_LEFT_OUT)) {
       int leastCell =
           facts.answers().values().stream().mapToInt(SmallSites::leastCell).max().orElseThrow();
       tried(
@@ -112,10 +111,9 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
                         .filter(site -> !others.contains(site))
                         .toList()),
             Map.of("sites", sites))
-        .or(
-            () ->
-                edited(Map.of("sites", sites))
-                    .flatMap(named -> withoutCostlySites(planner.apply(named).outline())));
+        .or(() ->
+            edited(Map.of("sites", sites))
+                .flatMap(named -> withoutCostlySites(planner.apply(named).outline())));
   }
 
   private Optional<Plan.Alternative> tried(String action, Map<String, String> keys) {
@@ -129,14 +127,12 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
             .map(key -> key.getKey() + ": " + key.getValue())
             .collect(Collectors.joining(", "));
     return edited(keys)
-        .filter(
-            edited ->
-                planner.apply(edited) instanceof Plan.Run run
-                    && run.outline().notes().stream().allMatch(note -> note.cost() == null)
-                    && helps.test(run.outline()))
-        .map(
-            edited ->
-                new Plan.Alternative(action, keys.size() == 1 ? text : "{" + text + "}", edited));
+        .filter(edited ->
+            planner.apply(edited) instanceof Plan.Run run
+                && run.outline().notes().stream().allMatch(note -> note.cost() == null)
+                && helps.test(run.outline()))
+        .map(edited ->
+            new Plan.Alternative(action, keys.size() == 1 ? text : "{" + text + "}", edited));
   }
 
   /** Returns what the job's file gives with these keys; empty if its other keys rule them out. */

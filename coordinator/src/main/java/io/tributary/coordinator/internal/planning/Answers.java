@@ -36,11 +36,10 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
   /** Returns the sites whose answers to this job and to another pass a test. */
   List<String> changing(Answers other, BiPredicate<Willingness, Willingness> wanted) {
     return bySite.entrySet().stream()
-        .filter(
-            site ->
-                wanted.test(
-                    site.getValue().willingness(),
-                    other.bySite.getOrDefault(site.getKey(), site.getValue()).willingness()))
+        .filter(site ->
+            wanted.test(
+                site.getValue().willingness(),
+                other.bySite.getOrDefault(site.getKey(), site.getValue()).willingness()))
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -59,13 +58,11 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
     Map<String, List<String>> all = new TreeMap<>();
     bySite
         .values()
-        .forEach(
-            answer ->
-                answer
-                    .values()
-                    .forEach(
-                        (column, values) ->
-                            all.computeIfAbsent(column, any -> new ArrayList<>()).addAll(values)));
+        .forEach(answer ->
+            answer
+                .values()
+                .forEach((column, values) ->
+                    all.computeIfAbsent(column, any -> new ArrayList<>()).addAll(values)));
     all.replaceAll((column, values) -> values.stream().distinct().sorted().toList());
     return all;
   }

@@ -43,11 +43,10 @@ public final class ConversationNotes {
   public static List<PlanNote> added(
       List<PlanNote> known, JobSpec job, String site, ConversationFit fit) {
     return of(job, Map.of(site, fit), false).stream()
-        .filter(
-            note ->
-                known.stream()
-                    .noneMatch(
-                        old -> old.kind() == note.kind() && old.sites().containsAll(note.sites())))
+        .filter(note ->
+            known.stream()
+                .noneMatch(
+                    old -> old.kind() == note.kind() && old.sites().containsAll(note.sites())))
         .toList();
   }
 
@@ -56,12 +55,10 @@ public final class ConversationNotes {
       Map<String, ConversationFit> sites,
       Function<ConversationFit, Optional<String>> reason) {
     Map<String, List<String>> byReason = new TreeMap<>();
-    sites.forEach(
-        (site, fit) ->
-            reason
-                .apply(fit)
-                .ifPresent(
-                    why -> byReason.computeIfAbsent(why, any -> new ArrayList<>()).add(site)));
+    sites.forEach((site, fit) ->
+        reason
+            .apply(fit)
+            .ifPresent(why -> byReason.computeIfAbsent(why, any -> new ArrayList<>()).add(site)));
     List<PlanNote> notes = new ArrayList<>();
     byReason.forEach((why, names) -> notes.add(PlanNote.of(kind, names, List.of(), why, null)));
     return notes;
@@ -86,10 +83,9 @@ public final class ConversationNotes {
   private static Optional<String> uncounted(JobSpec job, ConversationFit fit) {
     return Optional.of(fit.getLongInBytesPercent())
         .filter(ConversationNotes::isPercentage)
-        .map(
-            percent ->
-                String.format(
-                    Locale.ROOT, "%d %% have more than %,d bytes", percent, contextLength(job)));
+        .map(percent ->
+            String.format(
+                Locale.ROOT, "%d %% have more than %,d bytes", percent, contextLength(job)));
   }
 
   private static boolean isPercentage(int reported) {

@@ -39,11 +39,10 @@ record KnownLimits(Facts.Site site) {
 
   Optional<String> objectionToUpdates(JobSpec job, int rounds) {
     return of(job)
-        .map(
-            limits ->
-                new UpdateLimits(
-                    limits.hasMaxRounds() ? limits.getMaxRounds() : null,
-                    limits.hasMaxBytes() ? limits.getMaxBytes() : null))
+        .map(limits ->
+            new UpdateLimits(
+                limits.hasMaxRounds() ? limits.getMaxRounds() : null,
+                limits.hasMaxBytes() ? limits.getMaxBytes() : null))
         .flatMap(limits -> limits.objection(job, rounds).stream())
         .findFirst();
   }

@@ -63,9 +63,8 @@ final class PlanNotes {
     Map<String, ConversationFit> fits = new TreeMap<>();
     answers
         .bySite()
-        .forEach(
-            (site, answer) ->
-                Optional.ofNullable(answer.conversations()).ifPresent(fit -> fits.put(site, fit)));
+        .forEach((site, answer) ->
+            Optional.ofNullable(answer.conversations()).ifPresent(fit -> fits.put(site, fit)));
     if (job.protectsRecords()
         && job.model().base() != null
         && job.model().base().chatFormat() != null
@@ -84,15 +83,14 @@ final class PlanNotes {
     SortedSet<String> columns = new TreeSet<>();
     answers
         .bySite()
-        .forEach(
-            (site, answer) -> {
-              if (!answer.willingness().mayAccept()) {
-                reasons.put(site, answer.check().refusal());
-              } else if (!answer.merged().isEmpty()) {
-                merging.add(site);
-                columns.addAll(answer.merged());
-              }
-            });
+        .forEach((site, answer) -> {
+          if (!answer.willingness().mayAccept()) {
+            reasons.put(site, answer.check().refusal());
+          } else if (!answer.merged().isEmpty()) {
+            merging.add(site);
+            columns.addAll(answer.merged());
+          }
+        });
     away.forEach(site -> reasons.put(site.name(), site.whyAway()));
     small.forEach(reasons::remove);
     if (!small.isEmpty()) {

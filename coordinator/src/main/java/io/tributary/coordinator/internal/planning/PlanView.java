@@ -110,12 +110,11 @@ public record PlanView(
         warnings,
         costs,
         outline.alternatives().stream()
-            .map(
-                other ->
-                    new Alternative(
-                        other.action(),
-                        other.keys(),
-                        new String(other.job().toJson(), StandardCharsets.UTF_8)))
+            .map(other ->
+                new Alternative(
+                    other.action(),
+                    other.keys(),
+                    new String(other.job().toJson(), StandardCharsets.UTF_8)))
             .toList());
   }
 

@@ -271,9 +271,8 @@ public final class Planner {
     return TrainedTable.inPlaceOf(job)
         .map(trained -> cohort(job).settle(trained, this::ask))
         .filter(trained -> ask(trained).willing() > answers.willing())
-        .filter(
-            trained ->
-                !Collections.disjoint(withoutSums, ask(trained).sites(Willingness::mayAccept)))
+        .filter(trained ->
+            !Collections.disjoint(withoutSums, ask(trained).sites(Willingness::mayAccept)))
         .orElse(wanted);
   }
 

@@ -57,10 +57,8 @@ public record SiteAnswer(
     }
     Map<String, List<String>> values = new TreeMap<>();
     among(columns, answer.getCommonValuesMap())
-        .forEach(
-            (column, named) ->
-                values.put(
-                    column, named.getValuesList().stream().limit(Feature.MAX_VALUES).toList()));
+        .forEach((column, named) ->
+            values.put(column, named.getValuesList().stream().limit(Feature.MAX_VALUES).toList()));
     return new SiteAnswer(
         Willingness.of(answer),
         new SiteCheck(

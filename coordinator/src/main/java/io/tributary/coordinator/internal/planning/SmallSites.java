@@ -35,11 +35,10 @@ final class SmallSites {
       return form(job, draft, draft.privacy().leastCell(), before.sites(Willingness::mayAccept));
     }
     List<String> needing =
-        before.saying(
-            answer ->
-                answer.leastCell() > 0
-                    && (answer.willingness() == Willingness.TOO_SMALL
-                        || answer.merged().contains(draft.data().label().name())));
+        before.saying(answer ->
+            answer.leastCell() > 0
+                && (answer.willingness() == Willingness.TOO_SMALL
+                    || answer.merged().contains(draft.data().label().name())));
     if (needing.isEmpty()) {
       return Optional.empty();
     }
@@ -54,10 +53,9 @@ final class SmallSites {
       SortedMap<String, String> reasons = new TreeMap<>();
       after
           .bySite()
-          .forEach(
-              (site, answer) ->
-                  Optional.ofNullable(answer.check().refusal())
-                      .ifPresent(why -> reasons.put(site, why)));
+          .forEach((site, answer) ->
+              Optional.ofNullable(answer.check().refusal())
+                  .ifPresent(why -> reasons.put(site, why)));
       notes.notPooled(
           reasons.isEmpty()
               ? draft.rounds() == 1

@@ -57,14 +57,13 @@ public record StartWait(boolean serving, boolean forEver, long reconnectMillis, 
     boolean hasQuorum = facts.connected() >= quorum;
     Set<Clock> running =
         Stream.of(Clock.values())
-            .filter(
-                clock ->
-                    switch (clock) {
-                      case NOTICE -> !hasQuorum;
-                      case GATHERING -> hasQuorum || !forEver;
-                      case GRACE -> hasQuorum && takesAll && serving;
-                      case RECONNECTING -> reconnectMillis > 0;
-                    })
+            .filter(clock ->
+                switch (clock) {
+                  case NOTICE -> !hasQuorum;
+                  case GATHERING -> hasQuorum || !forEver;
+                  case GRACE -> hasQuorum && takesAll && serving;
+                  case RECONNECTING -> reconnectMillis > 0;
+                })
             .collect(Collectors.toSet());
     boolean enough = !takesAll && facts.connected() >= (expectsNew ? rules.cohort() : quorum);
     if ((doubtful.isEmpty() && !othersToCome)

@@ -20,12 +20,10 @@ final class ClassFigures {
   /** Empty if a record's scores cover all classes. */
   static Optional<String> coverage(JobSpec job, RoundRecord record) {
     return Optional.ofNullable(record.heldOut().unscoredClasses())
-        .map(
-            none -> {
-              int all = new JobClasses(job).names().size();
-              return "only %d of %d classes"
-                  .formatted(all - JobClasses.ofHex(none).cardinality(), all);
-            });
+        .map(none -> {
+          int all = new JobClasses(job).names().size();
+          return "only %d of %d classes".formatted(all - JobClasses.ofHex(none).cardinality(), all);
+        });
   }
 
   /** Returns a table for the kept record. A continued job also shows the recall of its round 0. */
@@ -39,11 +37,10 @@ final class ClassFigures {
         byName(
             history.stream()
                 .findFirst()
-                .filter(
-                    first ->
-                        job.model().initialWeights() != null
-                            && first.outcome().equals("initial")
-                            && !kept.equals(Optional.of(first))));
+                .filter(first ->
+                    job.model().initialWeights() != null
+                        && first.outcome().equals("initial")
+                        && !kept.equals(Optional.of(first))));
     JobClasses classes = new JobClasses(job);
     List<String> untrained =
         kept.map(RoundRecord::untrainedClasses).map(classes::named).orElse(List.of());

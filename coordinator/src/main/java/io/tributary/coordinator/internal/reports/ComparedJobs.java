@@ -105,14 +105,13 @@ public final class ComparedJobs {
         .flatMap(Curves::metrics)
         .distinct()
         .sorted(Comparator.comparing(metric -> !metric.equals("loss")))
-        .forEach(
-            metric ->
-                sections.add(
-                    new LargeChart(
-                        "Validation " + metric,
-                        "Values are comparable only for the same task and validation sets.",
-                        false,
-                        jobs.stream().map(job -> job.line(metric)).toList())));
+        .forEach(metric ->
+            sections.add(
+                new LargeChart(
+                    "Validation " + metric,
+                    "Values are comparable only for the same task and validation sets.",
+                    false,
+                    jobs.stream().map(job -> job.line(metric)).toList())));
     List<String> without =
         jobs.stream()
             .filter(job -> job.metrics().findAny().isEmpty())
@@ -137,10 +136,8 @@ public final class ComparedJobs {
         all.stream()
             .filter(job -> job.job().equals(name))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "there is no job " + OneLine.of(name) + " to compare"));
+            .orElseThrow(() ->
+                UserErrorException.usage("there is no job " + OneLine.of(name) + " to compare"));
     Curves curves =
         byRun.computeIfAbsent(view.runId(), any -> new Curves(JobFigures.named(ledger, name)));
     curves.advance(view);
@@ -186,18 +183,16 @@ public final class ComparedJobs {
   }
 
   private static void flatten(String prefix, JsonNode block, Map<String, String> into) {
-    block.forEachEntry(
-        (key, value) -> {
-          if (value.isObject()) {
-            flatten(prefix + key + ".", value, into);
-          } else if (value.path(0).has("name")) { // columns, each of which gets a row
-            value.forEach(
-                column ->
-                    into.put(prefix + key + ": " + column.path("name").asText(), text(column)));
-          } else {
-            into.put(prefix + key, text(value));
-          }
-        });
+    block.forEachEntry((key, value) -> {
+      if (value.isObject()) {
+        flatten(prefix + key + ".", value, into);
+      } else if (value.path(0).has("name")) { // columns, each of which gets a row
+        value.forEach(
+            column -> into.put(prefix + key + ": " + column.path("name").asText(), text(column)));
+      } else {
+        into.put(prefix + key, text(value));
+      }
+    });
   }
 
   private static String text(JsonNode value) {

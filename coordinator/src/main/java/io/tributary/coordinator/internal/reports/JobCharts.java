@@ -96,22 +96,20 @@ final class JobCharts {
         .findFirst()
         .map(RoundRecord::heldOut)
         .map(RoundRecord.HeldOut::statistics)
-        .map(
-            all ->
-                new Sheet.Table(
-                    "Columns",
-                    List.of("column", "count", "missing", "mean", "standard deviation", "as of"),
-                    all.columns().stream()
-                        .map(
-                            column ->
-                                Sheet.row(
-                                    column.name(),
-                                    column.count(),
-                                    column.gaps(),
-                                    column.mean(),
-                                    column.deviation(),
-                                    column.date()))
-                        .toList()));
+        .map(all ->
+            new Sheet.Table(
+                "Columns",
+                List.of("column", "count", "missing", "mean", "standard deviation", "as of"),
+                all.columns().stream()
+                    .map(column ->
+                        Sheet.row(
+                            column.name(),
+                            column.count(),
+                            column.gaps(),
+                            column.mean(),
+                            column.deviation(),
+                            column.date()))
+                    .toList()));
   }
 
   private String title(Measure measure) {
@@ -139,10 +137,9 @@ final class JobCharts {
           result
               .before()
               .map(first -> first.all().value(measure))
-              .map(
-                  value ->
-                      " Round 0 has the solved head. Before that, the %s was %s."
-                          .formatted(measure.head(job), Sheet.number(value)))
+              .map(value ->
+                  " Round 0 has the solved head. Before that, the %s was %s."
+                      .formatted(measure.head(job), Sheet.number(value)))
               .orElse("");
     }
     if (sites.isEmpty()

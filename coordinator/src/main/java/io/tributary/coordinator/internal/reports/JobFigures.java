@@ -87,9 +87,8 @@ public final class JobFigures {
   static JobRow named(Ledger ledger, String name) {
     return ledger
         .jobNamed(name)
-        .orElseThrow(
-            () ->
-                usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
+        .orElseThrow(() ->
+            usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
   }
 
   Section yaml() {
@@ -146,20 +145,16 @@ public final class JobFigures {
     Stream.concat(Stream.of(main, Measure.LOSS), Measure.of(job).stream().filter(Measure::isScore))
         .distinct()
         .filter(measure -> measure != Measure.LOSS || all.value(Measure.CAPPED_LOSS) == null)
-        .forEach(
-            measure ->
-                all.get(measure)
-                    .ifPresent(
-                        value ->
-                            facts.put(
-                                title(measure, kept),
-                                Cell.of(value, measure == main ? Look.SCORE : Look.PLAIN))));
+        .forEach(measure ->
+            all.get(measure)
+                .ifPresent(value ->
+                    facts.put(
+                        title(measure, kept),
+                        Cell.of(value, measure == main ? Look.SCORE : Look.PLAIN))));
     if (all.answers() == null) {
       kept.flatMap(record -> AnswerShares.of(record.heldOut()))
-          .ifPresent(
-              shares ->
-                  facts.put(
-                      Measure.ANSWER_ACCURACY.title(job), Cell.of(shares.pooled(), Look.WARN)));
+          .ifPresent(shares ->
+              facts.put(Measure.ANSWER_ACCURACY.title(job), Cell.of(shares.pooled(), Look.WARN)));
     }
     if (result.kept().filter(Round::noiseHidesAuc).isPresent()) {
       facts.put(Measure.AUC.title(job), Cell.of("hidden by noise", Look.WARN));
@@ -176,9 +171,8 @@ public final class JobFigures {
             kept.map(RoundRecord::heldOut)
                 .filter(score -> score.loss() != null && !score.sites().isEmpty())
                 .map(score -> ScoredSites.of(view, score))
-                .map(
-                    sites ->
-                        Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
+                .map(sites ->
+                    Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
                 .orElse(null)));
     return facts;
   }
@@ -273,19 +267,18 @@ public final class JobFigures {
             : "no noise is added";
     String masks =
         JobMasks.members(ledger, row)
-            .map(
-                members ->
-                    "the coordinator sees only sums of at least %d updates; it takes %d of the committee (%s) to reveal a sum"
-                        .concat(
-                            Trait.POOLED_CELLS.holdsFor(job)
-                                ? ""
-                                : ". Weights, metrics and evaluations are not hidden")
-                        .formatted(
-                            job.round().quorum(),
-                            members.threshold(),
-                            members.names().stream()
-                                .map(SiteName::value)
-                                .collect(Collectors.joining(", "))))
+            .map(members ->
+                "the coordinator sees only sums of at least %d updates; it takes %d of the committee (%s) to reveal a sum"
+                    .concat(
+                        Trait.POOLED_CELLS.holdsFor(job)
+                            ? ""
+                            : ". Weights, metrics and evaluations are not hidden")
+                    .formatted(
+                        job.round().quorum(),
+                        members.threshold(),
+                        members.names().stream()
+                            .map(SiteName::value)
+                            .collect(Collectors.joining(", "))))
             .orElse(
                 job.masksUpdates()
                     ? "no committee yet, or a simulation that leaves secure aggregation out"

@@ -111,17 +111,16 @@ public final class JobOverview {
   private void read(JobView view) {
     ledger
         .job(view.runId())
-        .ifPresent(
-            stored -> {
-              Row row = row(view, stored.spec());
-              Known before = known.get(view.job());
-              known.put(
-                  view.job(),
-                  new Known(
-                      view,
-                      row,
-                      before != null && before.row().equals(row) ? before.version() : ++version));
-            });
+        .ifPresent(stored -> {
+          Row row = row(view, stored.spec());
+          Known before = known.get(view.job());
+          known.put(
+              view.job(),
+              new Known(
+                  view,
+                  row,
+                  before != null && before.row().equals(row) ? before.version() : ++version));
+        });
   }
 
   private Row row(JobView view, JobSpec job) {

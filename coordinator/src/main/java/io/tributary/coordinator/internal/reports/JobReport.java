@@ -115,25 +115,23 @@ public final class JobReport {
         (simulated ? "The sites were simulated. " : "")
             + signed
                 .digest(published)
-                .map(
-                    digest ->
-                        "The signed log of run "
-                            + row.runId()
-                            + " has the SHA-256 digest "
-                            + digest
-                            + ".")
+                .map(digest ->
+                    "The signed log of run "
+                        + row.runId()
+                        + " has the SHA-256 digest "
+                        + digest
+                        + ".")
                 .orElse("THE SIGNED LOG DOES NOT VERIFY.");
     if (new DeletedJobs(home).contains(row)) {
       sections.add(
           new Sheet.Prose(
               "No result", Look.PLAIN, List.of("The files of this job were deleted.", evidence)));
     } else {
-      last.ifPresent(
-          record ->
-              sections.addAll(
-                  JobResults.report(
-                          CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
-                      .report(evidence)));
+      last.ifPresent(record ->
+          sections.addAll(
+              JobResults.report(
+                      CoordinatorHome.job(home, row.name()).models(), record.modelDigest())
+                  .report(evidence)));
     }
     sections.addAll(lastTabs(figures, log, origin(last, about)));
     return new Sheet(sections);
@@ -230,34 +228,30 @@ public final class JobReport {
         .forEach(
             site -> troubles.merge(site.site(), site.reason(), (one, other) -> one + "; " + other));
     SortedMap<String, Long> updates = new TreeMap<>();
-    history.forEach(
-        record ->
-            record
-                .sites()
-                .forEach(
-                    site ->
-                        updates.merge(
-                            site.site(), site.state().equals("folded") ? 1L : 0L, Long::sum)));
+    history.forEach(record ->
+        record
+            .sites()
+            .forEach(site ->
+                updates.merge(site.site(), site.state().equals("folded") ? 1L : 0L, Long::sum)));
     Map<String, Scored> reports = result.kept().map(Round::bySite).orElse(Map.of());
     reports.keySet().forEach(site -> updates.putIfAbsent(site, 0L));
     Measure score = Measure.headline(row.spec());
     List<List<Object>> sites = new ArrayList<>();
-    updates.forEach(
-        (name, count) -> {
-          Scored own = reports.getOrDefault(name, Scored.NOTHING);
-          List<Object> cells =
-              new ArrayList<>(
-                  row(
-                      name,
-                      count,
-                      own.examples(),
-                      own.loss(),
-                      own.value(score),
-                      own.value(Measure.AUC),
-                      troubles.get(name)));
-          further.forEach(measure -> cells.add(own.value(measure)));
-          sites.add(cells);
-        });
+    updates.forEach((name, count) -> {
+      Scored own = reports.getOrDefault(name, Scored.NOTHING);
+      List<Object> cells =
+          new ArrayList<>(
+              row(
+                  name,
+                  count,
+                  own.examples(),
+                  own.loss(),
+                  own.value(score),
+                  own.value(Measure.AUC),
+                  troubles.get(name)));
+      further.forEach(measure -> cells.add(own.value(measure)));
+      sites.add(cells);
+    });
     List<String> heads =
         new ArrayList<>(
             List.of(

@@ -87,16 +87,14 @@ public record JobScore(
     Optional<BoostedTrees.Validation> found = Optional.ofNullable(trees.validation());
     return found
         .map(BoostedTrees.Validation::classification)
-        .map(
-            of ->
-                RareClass.beside(of.majorityAccuracy()) && of.auc() != null
-                    ? new JobScore("AUC", of.auc(), loss, false, null)
-                    : new JobScore("accuracy", of.accuracy(), loss, false, null))
-        .or(
-            () ->
-                found
-                    .map(BoostedTrees.Validation::regression)
-                    .map(of -> new JobScore("RMSE", of.rmse(), null, false, null)));
+        .map(of ->
+            RareClass.beside(of.majorityAccuracy()) && of.auc() != null
+                ? new JobScore("AUC", of.auc(), loss, false, null)
+                : new JobScore("accuracy", of.accuracy(), loss, false, null))
+        .or(() ->
+            found
+                .map(BoostedTrees.Validation::regression)
+                .map(of -> new JobScore("RMSE", of.rmse(), null, false, null)));
   }
 
   private static Optional<JobScore> of(RunResult result) {
@@ -105,15 +103,14 @@ public record JobScore(
     return result
         .kept()
         .filter(any -> result.hasScores())
-        .map(
-            kept ->
-                new JobScore(
-                    // Programs read the name, so that of tokens stays "accuracy".
-                    main == Measure.ACCURACY ? "accuracy" : main.head(job),
-                    kept.all().value(main),
-                    kept.recorded().loss(),
-                    job.protectsRecords(),
-                    caveat(kept, main)));
+        .map(kept ->
+            new JobScore(
+                // Programs read the name, so that of tokens stays "accuracy".
+                main == Measure.ACCURACY ? "accuracy" : main.head(job),
+                kept.all().value(main),
+                kept.recorded().loss(),
+                job.protectsRecords(),
+                caveat(kept, main)));
   }
 
   private static @Nullable String caveat(Round kept, Measure main) {

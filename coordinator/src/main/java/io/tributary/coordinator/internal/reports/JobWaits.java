@@ -124,12 +124,11 @@ final class JobWaits {
     List<String> named = NAMED.matcher(said).results().map(site -> site.group(1)).toList();
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     new TreeMap<>(view.missingSites())
-        .forEach(
-            (site, reason) -> {
-              if (!named.contains(site)) {
-                byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site);
-              }
-            });
+        .forEach((site, reason) -> {
+          if (!named.contains(site)) {
+            byReason.computeIfAbsent(reason, any -> new ArrayList<>()).add(site);
+          }
+        });
     return byReason.entrySet().stream()
         .map(group -> names(group.getValue()) + ": " + group.getKey())
         .toList();

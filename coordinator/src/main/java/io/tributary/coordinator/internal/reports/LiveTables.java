@@ -35,39 +35,37 @@ final class LiveTables {
     SortedMap<String, JobStatus.Site> all = new TreeMap<>();
     tasks.forEach(site -> all.put(site.site(), site));
     for (Set<String> names : List.of(words.keySet(), troubles.keySet())) {
-      names.forEach(
-          name ->
-              all.computeIfAbsent(
-                  name, any -> new JobStatus.Site(name, false, "idle", null, null, null, 0)));
+      names.forEach(name ->
+          all.computeIfAbsent(
+              name, any -> new JobStatus.Site(name, false, "idle", null, null, null, 0)));
     }
     List<List<Object>> away = new ArrayList<>();
     List<List<Object>> there = new ArrayList<>();
-    all.forEach(
-        (name, site) -> {
-          Sites.LastWord word = words.get(name);
-          boolean connected = word != null && word.connected();
-          String doing =
-              switch (site.state()) {
-                case "durable", "folded" -> "update received";
-                case "accepted" -> "downloading the model";
-                case "idle" -> idle;
-                default -> site.state();
-              };
-          (connected ? there : away)
-              .add(
-                  row(
-                      name,
-                      connected ? Cell.of(doing, look(doing)) : Cell.of("away", absent),
-                      word == null
-                          ? null
-                          : connected && word.seconds() < QUIET_SECONDS
-                              ? Cell.of("just now", Look.GOOD)
-                              : Cell.of(
-                                  Durations.roughly(word.seconds()) + " ago",
-                                  connected ? Look.WARN : absent),
-                      site.total() == null ? null : Cell.progress(site.done(), site.total()),
-                      site.reason() == null ? troubles.get(name) : site.reason()));
-        });
+    all.forEach((name, site) -> {
+      Sites.LastWord word = words.get(name);
+      boolean connected = word != null && word.connected();
+      String doing =
+          switch (site.state()) {
+            case "durable", "folded" -> "update received";
+            case "accepted" -> "downloading the model";
+            case "idle" -> idle;
+            default -> site.state();
+          };
+      (connected ? there : away)
+          .add(
+              row(
+                  name,
+                  connected ? Cell.of(doing, look(doing)) : Cell.of("away", absent),
+                  word == null
+                      ? null
+                      : connected && word.seconds() < QUIET_SECONDS
+                          ? Cell.of("just now", Look.GOOD)
+                          : Cell.of(
+                              Durations.roughly(word.seconds()) + " ago",
+                              connected ? Look.WARN : absent),
+                  site.total() == null ? null : Cell.progress(site.done(), site.total()),
+                  site.reason() == null ? troubles.get(name) : site.reason()));
+    });
     away.addAll(there);
     return new Sheet.Table(
         "Sites", List.of("site", "state", "last seen", "progress", "last error"), away);

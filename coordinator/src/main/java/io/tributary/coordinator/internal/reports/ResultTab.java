@@ -53,10 +53,9 @@ final class ResultTab {
     List<Sheet.Section> sections = new ArrayList<>(ClassFigures.table(job, kept, result.records()));
     calibration().filter(section -> !(section instanceof Sheet.Drawing)).forEach(sections::add);
     JobFigures.answers(kept)
-        .forEach(
-            section ->
-                sections.add(
-                    section instanceof Sheet.Table table ? new Sheet.CsvOnly(table) : section));
+        .forEach(section ->
+            sections.add(
+                section instanceof Sheet.Table table ? new Sheet.CsvOnly(table) : section));
     if (Measure.isNoisy(job) && kept.isPresent()) {
       sections.add(
           new Sheet.Prose(
@@ -110,9 +109,8 @@ final class ResultTab {
             result.after(),
             main,
             others));
-    after.forEach(
-        (site, own) ->
-            rows.add(row(site, before.getOrDefault(site, Scored.NOTHING), own, main, others)));
+    after.forEach((site, own) ->
+        rows.add(row(site, before.getOrDefault(site, Scored.NOTHING), own, main, others)));
     return Optional.of(new Sheet.Table("Scores by site", heads, rows));
   }
 

@@ -117,9 +117,8 @@ final class RoundSections {
         TITLE,
         columns.stream().map(Column::head).toList(),
         rounds.stream()
-            .map(
-                round ->
-                    Sheet.row(columns.stream().map(column -> column.cell().apply(round)).toArray()))
+            .map(round ->
+                Sheet.row(columns.stream().map(column -> column.cell().apply(round)).toArray()))
             .toList());
   }
 }

@@ -55,13 +55,12 @@ final class TensorBoardEvents {
       BiConsumer<String, Number> scalar =
           (tag, value) ->
               Optional.ofNullable(value)
-                  .ifPresent(
-                      known ->
-                          event
-                              .getSummaryBuilder()
-                              .addValueBuilder()
-                              .setTag(tag)
-                              .setSimpleValue(known.floatValue()));
+                  .ifPresent(known ->
+                      event
+                          .getSummaryBuilder()
+                          .addValueBuilder()
+                          .setTag(tag)
+                          .setSimpleValue(known.floatValue()));
       for (Measure measure : Measure.values()) {
         scalar.accept(
             measure == Measure.TRAINING_LOSS

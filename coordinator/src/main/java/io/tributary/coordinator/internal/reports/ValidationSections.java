@@ -66,16 +66,15 @@ final class ValidationSections {
     List<List<Object>> rows = new ArrayList<>();
     round
         .bySite()
-        .forEach(
-            (site, own) ->
-                rows.add(
-                    Sheet.row(
-                        site,
-                        own.examples(),
-                        own.loss(),
-                        own.value(score),
-                        own.value(Measure.AUC),
-                        own.reason())));
+        .forEach((site, own) ->
+            rows.add(
+                Sheet.row(
+                    site,
+                    own.examples(),
+                    own.loss(),
+                    own.value(score),
+                    own.value(Measure.AUC),
+                    own.reason())));
     return JobFigures.table(
         "Sites",
         List.of("site", ScoreWords.unit(scoring), "loss", score.head(scoring), "AUC", "remark"),

@@ -36,16 +36,15 @@ public final class Curve {
       }
       round
           .bySite()
-          .forEach(
-              (site, scored) -> {
-                Double value = scored.value(measure);
-                if (value != null) {
-                  List<Sheet.Point> own = sites.computeIfAbsent(site, any -> new ArrayList<>());
-                  boolean joined =
-                      !own.isEmpty() && round.number() - own.get(own.size() - 1).round() <= every;
-                  own.add(new Sheet.Point(round.number(), value, joined));
-                }
-              });
+          .forEach((site, scored) -> {
+            Double value = scored.value(measure);
+            if (value != null) {
+              List<Sheet.Point> own = sites.computeIfAbsent(site, any -> new ArrayList<>());
+              boolean joined =
+                  !own.isEmpty() && round.number() - own.get(own.size() - 1).round() <= every;
+              own.add(new Sheet.Point(round.number(), value, joined));
+            }
+          });
     }
     return sites.size() > maxSites ? new TreeMap<>() : sites;
   }

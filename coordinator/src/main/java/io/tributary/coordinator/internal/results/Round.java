@@ -132,11 +132,10 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
   /** Returns the evaluation at each site that was asked. */
   public Map<String, Scored> bySite() {
     Map<String, Scored> sites = recordedBySite();
-    sites.replaceAll(
-        (site, own) ->
-            own.examples() != null && PrivateResults.isMostlyNoise(job, 1, own.examples())
-                ? own.withLoss(null)
-                : own);
+    sites.replaceAll((site, own) ->
+        own.examples() != null && PrivateResults.isMostlyNoise(job, 1, own.examples())
+            ? own.withLoss(null)
+            : own);
     return sites;
   }
 

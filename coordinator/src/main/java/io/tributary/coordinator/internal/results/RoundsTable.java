@@ -105,12 +105,8 @@ public final class RoundsTable {
   /** Returns phrases such as "answer accuracy 0.375 (3 of 8)", each after a separator. */
   public static String counts(JobSpec job, Scored scored, String separator) {
     return Measure.counted(job).stream()
-        .flatMap(
-            measure ->
-                scored
-                    .get(measure)
-                    .map(value -> separator + measure.head(job) + " " + value)
-                    .stream())
+        .flatMap(measure ->
+            scored.get(measure).map(value -> separator + measure.head(job) + " " + value).stream())
         .collect(Collectors.joining());
   }
 

@@ -260,11 +260,10 @@ final class ActiveJobs {
       }
       return wait.cause()
           .or(runner::delay)
-          .or(
-              () ->
-                  parked
-                      ? Optional.of("waits for an older job, whose sites are back")
-                      : Optional.empty());
+          .or(() ->
+              parked
+                  ? Optional.of("waits for an older job, whose sites are back")
+                  : Optional.empty());
     }
 
     /** As it was when it was taken up. */
@@ -360,11 +359,10 @@ final class ActiveJobs {
           ledger
               .job(row.runId())
               .flatMap(closed::newestEntry)
-              .ifPresent(
-                  entry ->
-                      ledger.contributors(row.runId()).stream()
-                          .filter(this::isDeclinedBy)
-                          .forEach(site -> sites.send(site, entry)));
+              .ifPresent(entry ->
+                  ledger.contributors(row.runId()).stream()
+                      .filter(this::isDeclinedBy)
+                      .forEach(site -> sites.send(site, entry)));
         }
         closed.tellEnded(told, message);
       } else {
@@ -553,11 +551,10 @@ final class ActiveJobs {
       settlePosted = true;
       ports
           .owner()
-          .execute(
-              () -> {
-                settlePosted = false;
-                settle();
-              });
+          .execute(() -> {
+            settlePosted = false;
+            settle();
+          });
     }
   }
 
@@ -571,13 +568,12 @@ final class ActiveJobs {
       changes = leases.settle();
     }
     byId.values()
-        .forEach(
-            job ->
-                job.timer.standStill(
-                    job.wait.stopsClock()
-                        || (leases.isHeldUp(job.runId())
-                            && !job.runner.isOpening()
-                            && !(job.wait.stepsAside() && !job.runner.sites().onlyWaits()))));
+        .forEach(job ->
+            job.timer.standStill(
+                job.wait.stopsClock()
+                    || (leases.isHeldUp(job.runId())
+                        && !job.runner.isOpening()
+                        && !(job.wait.stepsAside() && !job.runner.sites().onlyWaits()))));
     watchTurn();
   }
 
@@ -635,18 +631,16 @@ final class ActiveJobs {
   /** Asks those connected sites again that a running job cannot use. */
   void askAgain(JobRow row) {
     find(row.runId())
-        .ifPresent(
-            job -> {
-              job.wait.goOnWithoutOthers();
-              job.changed = true;
-            });
+        .ifPresent(job -> {
+          job.wait.goOnWithoutOthers();
+          job.changed = true;
+        });
     find(row.runId())
-        .ifPresent(
-            job ->
-                job.wait.missing().keySet().stream()
-                    .map(SiteName::new)
-                    .filter(membership::isConnected)
-                    .forEach(site -> announce(row, site)));
+        .ifPresent(job ->
+            job.wait.missing().keySet().stream()
+                .map(SiteName::new)
+                .filter(membership::isConnected)
+                .forEach(site -> announce(row, site)));
     settle();
   }
 

@@ -90,10 +90,8 @@ final class ClientScheduler {
     return !parked.isEmpty()
         && parked.size() < line.size()
         && leases.entrySet().stream()
-            .anyMatch(
-                lease ->
-                    parked.contains(lease.getValue().runId())
-                        && connected.contains(lease.getKey()));
+            .anyMatch(lease ->
+                parked.contains(lease.getValue().runId()) && connected.contains(lease.getKey()));
   }
 
   /** A job starts; it joins the end of the line. */
@@ -274,11 +272,10 @@ final class ClientScheduler {
     for (SiteName site : touched) {
       holder(site)
           .filter(runId -> !runId.equals(shown.get(site)))
-          .ifPresent(
-              runId -> {
-                shown.put(site, runId);
-                changes.add(new Change(runId, site, true));
-              });
+          .ifPresent(runId -> {
+            shown.put(site, runId);
+            changes.add(new Change(runId, site, true));
+          });
     }
     return changes;
   }

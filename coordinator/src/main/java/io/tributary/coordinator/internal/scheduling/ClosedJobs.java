@@ -114,15 +114,13 @@ public final class ClosedJobs {
     return ledger
         .head(job.runId())
         .flatMap(head -> answers.entries(job.runId(), head.round(), 1))
-        .map(
-            entry ->
-                entry.toBuilder()
-                    .setLogEntries(
-                        entry.getLogEntries().toBuilder()
-                            .setEnded(true)
-                            .setCompleted(
-                                job.state() == JobState.COMPLETED && !deleted.contains(job)))
-                    .build());
+        .map(entry ->
+            entry.toBuilder()
+                .setLogEntries(
+                    entry.getLogEntries().toBuilder()
+                        .setEnded(true)
+                        .setCompleted(job.state() == JobState.COMPLETED && !deleted.contains(job)))
+                .build());
   }
 
   /**
@@ -186,10 +184,9 @@ public final class ClosedJobs {
     try {
       return histories
           .current(job)
-          .map(
-              file ->
-                  ByteString.copyFrom(
-                      new HistoryFile(file.weights(), file.history().forSites()).bytes()))
+          .map(file ->
+              ByteString.copyFrom(
+                  new HistoryFile(file.weights(), file.history().forSites()).bytes()))
           .filter(json -> json.size() <= pieceBytes / 2)
           .orElse(ByteString.EMPTY);
     } catch (UserErrorException e) {
@@ -250,15 +247,14 @@ public final class ClosedJobs {
     TaskOutcome outcome =
         answers
             .ofUpload(site, task)
-            .orElseGet(
-                () ->
-                    LedgerAnswers.ended(
-                        task,
-                        goesOnLater
-                            ? OutcomeCode.OUTCOME_CODE_WITHDRAWN
-                            : OutcomeCode.OUTCOME_CODE_LATE,
-                        job.map(row -> "the job is " + row.shownState())
-                            .orElse("this coordinator has no such job")));
+            .orElseGet(() ->
+                LedgerAnswers.ended(
+                    task,
+                    goesOnLater
+                        ? OutcomeCode.OUTCOME_CODE_WITHDRAWN
+                        : OutcomeCode.OUTCOME_CODE_LATE,
+                    job.map(row -> "the job is " + row.shownState())
+                        .orElse("this coordinator has no such job")));
     return Optional.of(Envelope.newBuilder().setTaskOutcome(outcome).build());
   }
 

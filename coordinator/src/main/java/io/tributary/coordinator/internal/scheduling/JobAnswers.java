@@ -86,10 +86,9 @@ final class JobAnswers {
   Set<SiteName> lost() {
     return candidates().stream()
         .filter(site -> !membership.isConnected(site))
-        .filter(
-            site ->
-                of(site).kind() == AnswerRow.Kind.ACCEPTED
-                    || (of(site).kind() != AnswerRow.Kind.DECLINED && membership.hasExpired(site)))
+        .filter(site ->
+            of(site).kind() == AnswerRow.Kind.ACCEPTED
+                || (of(site).kind() != AnswerRow.Kind.DECLINED && membership.hasExpired(site)))
         .collect(Collectors.toSet());
   }
 

@@ -209,10 +209,9 @@ final class JobStatuses {
     return active
         .find(row.runId())
         .map(this::liveStatus)
-        .or(
-            () ->
-                Optional.ofNullable(lastStatuses.get(row.runId()))
-                    .map(last -> withConnections(JobViews.in(last, row))))
+        .or(() ->
+            Optional.ofNullable(lastStatuses.get(row.runId()))
+                .map(last -> withConnections(JobViews.in(last, row))))
         .orElseGet(() -> views.status(row, sites.names()));
   }
 }

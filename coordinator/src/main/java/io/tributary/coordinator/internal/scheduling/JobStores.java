@@ -119,11 +119,10 @@ final class JobStores {
         (site, task, done, total) ->
             ports
                 .owner()
-                .execute(
-                    () ->
-                        runners
-                            .apply(row.runId())
-                            .ifPresent(runner -> runner.uploadAdvanced(site, task, done, total))));
+                .execute(() ->
+                    runners
+                        .apply(row.runId())
+                        .ifPresent(runner -> runner.uploadAdvanced(site, task, done, total))));
   }
 
   /** Brings {@code rounds.jsonl} of a job that ended before this start level with the ledger. */

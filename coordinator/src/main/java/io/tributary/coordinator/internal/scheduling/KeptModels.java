@@ -49,10 +49,9 @@ final class KeptModels {
   private boolean hasCurrentHistory(ModelDirectory models) {
     try {
       return HistoryFile.read(models.path().resolve(HistoryFile.NAME))
-          .filter(
-              file ->
-                  file.history().jobs().stream()
-                      .allMatch(job -> new StoredRemarks(home).of(job.run()).isEmpty()))
+          .filter(file ->
+              file.history().jobs().stream()
+                  .allMatch(job -> new StoredRemarks(home).of(job.run()).isEmpty()))
           .map(HistoryFile::weights)
           .filter(models::describes)
           .isPresent();

@@ -65,10 +65,8 @@ public final class NeededSites {
             && job.spec().analysis() == null
             && (ValidationJob.isOne(job.spec())
                 || stated
-                    .filter(
-                        keys ->
-                            !keys.states(Submission.QUORUM)
-                                && !keys.states("round.start-wait-millis"))
+                    .filter(keys ->
+                        !keys.states(Submission.QUORUM) && !keys.states("round.start-wait-millis"))
                     .isPresent());
     this.awaitsAnswers =
         openKeys.contains(Submission.QUORUM) && Trait.COUNTS_CLASSES.holdsFor(job.spec());
@@ -117,9 +115,8 @@ public final class NeededSites {
     Set<SiteName> ready = sites(attendance, Kind.READY);
     return mayWait()
         && hold.asked()
-            .filter(
-                asked ->
-                    ready.stream().anyMatch(site -> missed.contains(site) && !asked.contains(site)))
+            .filter(asked ->
+                ready.stream().anyMatch(site -> missed.contains(site) && !asked.contains(site)))
             .isPresent();
   }
 
@@ -144,10 +141,8 @@ public final class NeededSites {
     week.runWhile(needed.isPresent(), Duration.between(clock.instant(), end).toMillis());
     return needed
         .map(why -> why + ". The job stops waiting at   " + end.truncatedTo(ChronoUnit.SECONDS))
-        .or(
-            () ->
-                postponed.map(
-                    who -> who + ". It starts without them after round.start-wait-millis"))
+        .or(() ->
+            postponed.map(who -> who + ". It starts without them after round.start-wait-millis"))
         .map(text -> "waits for " + text + ", " + advice(job.name()));
   }
 
@@ -163,20 +158,17 @@ public final class NeededSites {
             : hold.lacking().apply(sites(attendance, Kind.READY));
     if (lacking.filter(classes -> !classes.isEmpty()).isPresent()) {
       return listed(attendance, any -> true)
-          .map(
-              who ->
-                  who
-                      + (job.spec().protectsRecords()
-                          ? ". The other sites' noisy counts show no record of "
-                          : ". The other sites have shown no record of ")
-                      + JobClasses.listed(lacking.orElseThrow()));
+          .map(who ->
+              who
+                  + (job.spec().protectsRecords()
+                      ? ". The other sites' noisy counts show no record of "
+                      : ". The other sites have shown no record of ")
+                  + JobClasses.listed(lacking.orElseThrow()));
     }
     Optional<String> undecided =
         hold.asked()
-            .flatMap(
-                any ->
-                    listed(
-                        attendance, site -> answers.of(site).kind() == AnswerRow.Kind.UNDECIDED));
+            .flatMap(any ->
+                listed(attendance, site -> answers.of(site).kind() == AnswerRow.Kind.UNDECIDED));
     if (!job.spec().namedSites().isEmpty()) {
       return undecided.map(who -> who + ". The job names these sites");
     }
@@ -190,15 +182,14 @@ public final class NeededSites {
     SortedMap<String, String> reasons = new TreeMap<>();
     attendance
         .sites()
-        .forEach(
-            (site, standing) -> {
-              if (Set.of(Kind.AWAY, Kind.POSTPONED, Kind.ASKED).contains(standing.kind())
-                  && !membership.isEjected(site)
-                  && wanted.test(site)) {
-                reasons.put(site.value(), standing.reason());
-                missed.add(site);
-              }
-            });
+        .forEach((site, standing) -> {
+          if (Set.of(Kind.AWAY, Kind.POSTPONED, Kind.ASKED).contains(standing.kind())
+              && !membership.isEjected(site)
+              && wanted.test(site)) {
+            reasons.put(site.value(), standing.reason());
+            missed.add(site);
+          }
+        });
     return reasons.isEmpty() ? Optional.empty() : Optional.of(Attendance.listed(reasons));
   }
 

@@ -99,27 +99,25 @@ public final class OwnerThread implements Executor, Timer, AutoCloseable {
   public static <T> CompletableFuture<T> ask(
       Executor owner, Supplier<CompletableFuture<T>> question) {
     CompletableFuture<T> answer = new CompletableFuture<>();
-    owner.execute(
-        () -> {
-          try {
-            var unused =
-                question
-                    .get()
-                    .whenComplete(
-                        (value, failure) -> {
-                          if (failure == null) {
-                            answer.complete(value);
-                          } else {
-                            answer.completeExceptionally(failure);
-                          }
-                        });
-          } catch (UserErrorException e) {
-            answer.completeExceptionally(e);
-          } catch (RuntimeException | Error e) {
-            answer.completeExceptionally(e);
-            throw e; // a defect, or the ledger: the owner's thread must hear of it
-          }
-        });
+    owner.execute(() -> {
+      try {
+        var unused =
+            question
+                .get()
+                .whenComplete((value, failure) -> {
+                  if (failure == null) {
+                    answer.complete(value);
+                  } else {
+                    answer.completeExceptionally(failure);
+                  }
+                });
+      } catch (UserErrorException e) {
+        answer.completeExceptionally(e);
+      } catch (RuntimeException | Error e) {
+        answer.completeExceptionally(e);
+        throw e; // a defect, or the ledger: the owner's thread must hear of it
+      }
+    });
     return answer;
   }
 }

@@ -163,11 +163,10 @@ final class QueuedPlans {
     var unused =
         survey
             .ask(question)
-            .thenAccept(
-                answers -> {
-                  soFar.answers.put(question, answers);
-                  Runnable unusedCancel = timer.schedule(timer.nowMillis(), lookAgain);
-                });
+            .thenAccept(answers -> {
+              soFar.answers.put(question, answers);
+              Runnable unusedCancel = timer.schedule(timer.nowMillis(), lookAgain);
+            });
     return JobViews.ASKS_SITES;
   }
 
@@ -203,13 +202,12 @@ final class QueuedPlans {
 
   private void keep(JobRow row, Plan.Outline plan) {
     plan.unmasked()
-        .ifPresent(
-            other ->
-                stored.keepUnmasked(
-                    row.runId(),
-                    other.job(),
-                    other.answers().sites(Willingness::mayAccept),
-                    other.notes()));
+        .ifPresent(other ->
+            stored.keepUnmasked(
+                row.runId(),
+                other.job(),
+                other.answers().sites(Willingness::mayAccept),
+                other.notes()));
     boolean changed = !plan.job().equals(row.spec());
     if (changed) {
       ledger.replaceJob(row.runId(), plan.job());

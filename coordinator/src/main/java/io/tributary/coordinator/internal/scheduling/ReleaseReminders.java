@@ -62,28 +62,27 @@ final class ReleaseReminders {
       jobs = all.size();
     }
     List<Envelope> messages = new ArrayList<>();
-    runs.forEach(
-        (id, run) -> {
-          if (!run.ended) {
-            follow(ledger.job(id).orElseThrow(), run);
-          }
-          Rounds sent = run.sites.get(site.value());
-          if (sent != null) {
-            PrivateReleases.Builder releases =
-                PrivateReleases.newBuilder()
-                    .setFirstEntry(ledger.log(id, 0, 1).get(0))
-                    .setJobJson(ledger.job(id).orElseThrow().jobJson())
-                    .setUpdates(sent.updated.cardinality())
-                    .setEvaluations(sent.evaluated.cardinality())
-                    .setLastRound(Math.max(sent.updated.length(), sent.evaluated.length()) - 1)
-                    .setEnded(run.ended);
-            ledger
-                .upload(id, sent.updated.length() - 1, site)
-                .map(UploadRow::receipt)
-                .ifPresent(releases::setReceipt);
-            messages.add(Envelope.newBuilder().setPrivateReleases(releases).build());
-          }
-        });
+    runs.forEach((id, run) -> {
+      if (!run.ended) {
+        follow(ledger.job(id).orElseThrow(), run);
+      }
+      Rounds sent = run.sites.get(site.value());
+      if (sent != null) {
+        PrivateReleases.Builder releases =
+            PrivateReleases.newBuilder()
+                .setFirstEntry(ledger.log(id, 0, 1).get(0))
+                .setJobJson(ledger.job(id).orElseThrow().jobJson())
+                .setUpdates(sent.updated.cardinality())
+                .setEvaluations(sent.evaluated.cardinality())
+                .setLastRound(Math.max(sent.updated.length(), sent.evaluated.length()) - 1)
+                .setEnded(run.ended);
+        ledger
+            .upload(id, sent.updated.length() - 1, site)
+            .map(UploadRow::receipt)
+            .ifPresent(releases::setReceipt);
+        messages.add(Envelope.newBuilder().setPrivateReleases(releases).build());
+      }
+    });
     int first = messages.size();
     for (long bytes = 0; first > 0 && bytes < MOST_BYTES; first--) {
       bytes += messages.get(first - 1).getSerializedSize();

@@ -653,34 +653,30 @@ public final class ServedJobs implements Jobs {
             end(row);
           }
           return filesClosed
-              .thenCompose(
-                  any ->
-                      clearing
-                          .getOrDefault(row.runId(), CompletableFuture.completedFuture(null))
-                          .exceptionally(logged -> null))
-              .thenCompose(
-                  any ->
-                      ask(
-                          () -> {
-                            views.changed();
-                            statuses.forgetSummary(row);
-                            closed.modelDeleted();
-                            return removal.apply(row(row.runId()));
-                          }));
+              .thenCompose(any ->
+                  clearing
+                      .getOrDefault(row.runId(), CompletableFuture.completedFuture(null))
+                      .exceptionally(logged -> null))
+              .thenCompose(any ->
+                  ask(() -> {
+                    views.changed();
+                    statuses.forgetSummary(row);
+                    closed.modelDeleted();
+                    return removal.apply(row(row.runId()));
+                  }));
         });
   }
 
   /** A site has connected that knows no more than the ledger. */
   public CompletableFuture<Boolean> confirmedBy(SiteName site) {
-    return ask(
-        () -> {
-          boolean freed = unconfirmed.confirmBy(site);
-          if (freed) {
-            views.changed();
-            startQueued();
-          }
-          return freed;
-        });
+    return ask(() -> {
+      boolean freed = unconfirmed.confirmBy(site);
+      if (freed) {
+        views.changed();
+        startQueued();
+      }
+      return freed;
+    });
   }
 
   // ---- the whole queue ----
@@ -718,23 +714,22 @@ public final class ServedJobs implements Jobs {
   public void fail(Throwable cause) {
     ports
         .owner()
-        .execute(
-            () -> {
-              if (failure.isPresent()) {
-                return;
-              }
-              failure = Optional.of(cause);
-              String why = FatalErrors.explained(cause).getMessage();
-              audit.event("failed", "", "The coordinator has stopped: " + why);
-              sites.admitNoMore();
-              try {
-                active.all().forEach(job -> job.runner().abandon(why));
-                ends.values().forEach(end -> end.completeExceptionally(cause));
-                answerIdle();
-              } finally {
-                failed.complete(cause);
-              }
-            });
+        .execute(() -> {
+          if (failure.isPresent()) {
+            return;
+          }
+          failure = Optional.of(cause);
+          String why = FatalErrors.explained(cause).getMessage();
+          audit.event("failed", "", "The coordinator has stopped: " + why);
+          sites.admitNoMore();
+          try {
+            active.all().forEach(job -> job.runner().abandon(why));
+            ends.values().forEach(end -> end.completeExceptionally(cause));
+            answerIdle();
+          } finally {
+            failed.complete(cause);
+          }
+        });
   }
 
   // ---- where jobs stand ----

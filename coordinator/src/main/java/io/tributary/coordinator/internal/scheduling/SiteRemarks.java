@@ -189,11 +189,10 @@ final class SiteRemarks {
       return history.stream()
           .flatMap(known -> known.jobs().stream())
           .filter(each -> job.runId().equals(each.run()))
-          .anyMatch(
-              each ->
-                  each.sites() == null
-                      || each.sites().rounds() == null
-                      || each.sites().rounds().containsKey(site.value()));
+          .anyMatch(each ->
+              each.sites() == null
+                  || each.sites().rounds() == null
+                  || each.sites().rounds().containsKey(site.value()));
     } catch (UserErrorException e) {
       return true;
     }

@@ -116,19 +116,18 @@ final class SiteSurvey {
   CompletableFuture<Plan.Decided> preview(Submission job, boolean asksStewards) {
     long end = timer.nowMillis() + 2 * ANSWER_MILLIS;
     return preview(job, factsNow(job), end)
-        .thenCompose(
-            plan -> {
-              Set<String> unapproved =
-                  Set.copyOf(plan.outline().answers().sites(Willingness.UNAPPROVED::equals));
-              return asksStewards && !unapproved.isEmpty()
-                  ? ask(
-                          new Plan.Ask(plan.outline().job(), unapproved, false),
-                          /* tentative= */ false,
-                          Set.of(),
-                          end)
-                      .thenApply(any -> plan)
-                  : CompletableFuture.completedFuture(plan);
-            });
+        .thenCompose(plan -> {
+          Set<String> unapproved =
+              Set.copyOf(plan.outline().answers().sites(Willingness.UNAPPROVED::equals));
+          return asksStewards && !unapproved.isEmpty()
+              ? ask(
+                      new Plan.Ask(plan.outline().job(), unapproved, false),
+                      /* tentative= */ false,
+                      Set.of(),
+                      end)
+                  .thenApply(any -> plan)
+              : CompletableFuture.completedFuture(plan);
+        });
   }
 
   private CompletableFuture<Plan.Decided> preview(Submission job, Facts facts, long end) {
@@ -141,11 +140,10 @@ final class SiteSurvey {
             .flatMap(answers -> answers.sites(Willingness.SILENT::equals).stream())
             .collect(Collectors.toSet());
     return ask(question, /* tentative= */ true, silent, end)
-        .thenCompose(
-            answers -> {
-              facts.answers().put(question, answers);
-              return preview(job, facts, end);
-            });
+        .thenCompose(answers -> {
+          facts.answers().put(question, answers);
+          return preview(job, facts, end);
+        });
   }
 
   /** Asks about a job that may still change, so that no steward sees it. */

@@ -257,9 +257,8 @@ final class SiteWait {
   private void tellOperator() {
     List<SiteName> lost =
         attendance.sites().entrySet().stream()
-            .filter(
-                site ->
-                    site.getValue().kind() == Kind.AWAY || site.getValue().kind() == Kind.FAILING)
+            .filter(site ->
+                site.getValue().kind() == Kind.AWAY || site.getValue().kind() == Kind.FAILING)
             .map(Map.Entry::getKey)
             .toList();
     boolean uninvited = attendance.sites().size() < attendance.needed() && toldAtMillis.isEmpty();
@@ -363,12 +362,11 @@ final class SiteWait {
     SortedMap<String, String> missing = new TreeMap<>();
     attendance
         .sites()
-        .forEach(
-            (site, standing) -> {
-              if (standing.kind() != Kind.READY) {
-                missing.put(site.value(), standing.reason());
-              }
-            });
+        .forEach((site, standing) -> {
+          if (standing.kind() != Kind.READY) {
+            missing.put(site.value(), standing.reason());
+          }
+        });
     return missing;
   }
 

@@ -118,64 +118,56 @@ public final class Sites {
 
   /** Of every site that this process has seen, by name. */
   public CompletableFuture<SortedMap<String, LastWord>> lastWords() {
-    return ask(
-        () -> {
-          SortedMap<String, LastWord> words = new TreeMap<>();
-          lastHeardMillis.forEach(
-              (site, at) ->
-                  words.put(site.value(), new LastWord(false, (timer.nowMillis() - at) / 1_000)));
-          connected
-              .names()
-              .forEach(
-                  site ->
-                      words.put(
-                          site.value(), new LastWord(true, connected.silentMillis(site) / 1_000)));
-          return words;
-        });
+    return ask(() -> {
+      SortedMap<String, LastWord> words = new TreeMap<>();
+      lastHeardMillis.forEach((site, at) ->
+          words.put(site.value(), new LastWord(false, (timer.nowMillis() - at) / 1_000)));
+      connected
+          .names()
+          .forEach(site ->
+              words.put(site.value(), new LastWord(true, connected.silentMillis(site) / 1_000)));
+      return words;
+    });
   }
 
   /** Every site that is connected or ejected, by name. */
   public CompletableFuture<List<SiteView>> list() {
-    return ask(
-        () -> {
-          SortedSet<SiteName> all = connected.names();
-          all.addAll(ejected.names());
-          return all.stream().map(this::view).toList();
-        });
+    return ask(() -> {
+      SortedSet<SiteName> all = connected.names();
+      all.addAll(ejected.names());
+      return all.stream().map(this::view).toList();
+    });
   }
 
   /** Refuses a site from now on; what it works on is given up, what was accepted of it stays. */
   public CompletableFuture<SiteView> eject(SiteName site) {
-    return ask(
-        () -> {
-          ejected.eject(site);
-          SiteView view = view(site);
-          expel(site);
-          if (view.connected()) {
-            return view;
-          }
-          Set<SiteName> known = connected.names();
-          known.addAll(ledger.sites());
-          return SiteView.ejectedAway(site, known, ejected);
-        });
+    return ask(() -> {
+      ejected.eject(site);
+      SiteView view = view(site);
+      expel(site);
+      if (view.connected()) {
+        return view;
+      }
+      Set<SiteName> known = connected.names();
+      known.addAll(ledger.sites());
+      return SiteView.ejectedAway(site, known, ejected);
+    });
   }
 
   /** Gives up the task of a site whose key is revoked, so that no round waits for its return. */
   public void revoked(SiteName site) {
-    owner.execute(
-        () -> {
-          jobs.membership().refresh();
-          expel(site);
-        });
+    owner.execute(() -> {
+      jobs.membership().refresh();
+      expel(site);
+    });
   }
 
   /** Lets an ejected site connect again; fails when it is not ejected. */
   public CompletableFuture<SiteView> readmit(SiteName site) {
-    return ask(
-        () -> {
-          ejected.readmit(site);
-          return view(site);
-        });
+    return ask(() -> {
+      ejected.readmit(site);
+      return view(site);
+    });
   }
 
   private <T> CompletableFuture<T> ask(Supplier<T> question) {
@@ -249,14 +241,13 @@ public final class Sites {
     public void control(WireConnection connection, Envelope message) {
       int bytes = message.getSerializedSize();
       waiting.enter(bytes);
-      owner.execute(
-          () -> {
-            try {
-              received(site, connection, message);
-            } finally {
-              waiting.leave(bytes);
-            }
-          });
+      owner.execute(() -> {
+        try {
+          received(site, connection, message);
+        } finally {
+          waiting.leave(bytes);
+        }
+      });
     }
 
     @Override
@@ -265,13 +256,12 @@ public final class Sites {
       waiting.enter(bytes);
       var unused =
           spool(site, task, index, data)
-              .whenComplete(
-                  (nothing, failure) -> {
-                    waiting.leave(bytes);
-                    if (failure != null) {
-                      closeFor(connection, task, failure);
-                    }
-                  });
+              .whenComplete((nothing, failure) -> {
+                waiting.leave(bytes);
+                if (failure != null) {
+                  closeFor(connection, task, failure);
+                }
+              });
     }
 
     private void closeFor(WireConnection connection, TaskId task, Throwable failure) {

@@ -33,10 +33,9 @@ final class Unmasking {
   Optional<String> whyUnmask(Attendance attendance) {
     return sitesWithoutMasks(attendance)
         .filter(any -> !mayHaveOpenedTotals())
-        .map(
-            sites ->
-                "secure aggregation lacks %s, and has opened no total of rows yet, so the job begins again without secure aggregation at %s"
-                    .formatted(Attendance.names(lost(attendance)), Attendance.names(sites)));
+        .map(sites ->
+            "secure aggregation lacks %s, and has opened no total of rows yet, so the job begins again without secure aggregation at %s"
+                .formatted(Attendance.names(lost(attendance)), Attendance.names(sites)));
   }
 
   /** Returns a sentence on what to do if only the lost sites' privacy holds the job up, or "". */
@@ -49,20 +48,18 @@ final class Unmasking {
     return ". The rows of %s are in totals that were opened, so exact sums of the others could show them. Wait for it, or use differential privacy"
             .formatted(Attendance.names(lost(attendance)))
         + sitesWithoutMasks(attendance)
-            .map(
-                sites ->
-                    ". To accept that risk, stop this job, and run `tributary job clone %s --name NEW --set 'sites=%s' --config FILE`"
-                        .formatted(job.name(), sites))
+            .map(sites ->
+                ". To accept that risk, stop this job, and run `tributary job clone %s --name NEW --set 'sites=%s' --config FILE`"
+                    .formatted(job.name(), sites))
             .orElse("");
   }
 
   private Optional<List<String>> sitesWithoutMasks(Attendance attendance) {
     return unmasked
-        .map(
-            plan ->
-                sites(attendance, site -> site.kind() == Attendance.Kind.READY).stream()
-                    .filter(plan.sites()::contains)
-                    .toList())
+        .map(plan ->
+            sites(attendance, site -> site.kind() == Attendance.Kind.READY).stream()
+                .filter(plan.sites()::contains)
+                .toList())
         .filter(ready -> ready.size() >= unmaskedQuorum);
   }
 
@@ -70,9 +67,8 @@ final class Unmasking {
   private boolean mayHaveOpenedTotals() {
     int newest = ledger.head(job.runId()).map(ModelRow::round).orElse(0) + 1;
     return IntStream.rangeClosed(1, newest)
-            .filter(
-                sequence ->
-                    ledger.uploads(job.runId(), sequence).size() >= PrivacyRules.FEWEST_MEMBERS)
+            .filter(sequence ->
+                ledger.uploads(job.runId(), sequence).size() >= PrivacyRules.FEWEST_MEMBERS)
             .limit(2)
             .count()
         == 2;

@@ -67,11 +67,10 @@ public final class BaseSender {
     if (first) {
       ports
           .disk()
-          .execute(
-              () -> {
-                Optional<Manifest> found = examine(base, manifest);
-                ports.owner().execute(() -> offer(base, found));
-              });
+          .execute(() -> {
+            Optional<Manifest> found = examine(base, manifest);
+            ports.owner().execute(() -> offer(base, found));
+          });
     }
   }
 
@@ -100,10 +99,8 @@ public final class BaseSender {
     }
     waiting
         .remove(base)
-        .forEach(
-            (site, task) ->
-                sites.send(
-                    site,
-                    Envelope.newBuilder().setBaseOffer(offer.setKey(task.toProto())).build()));
+        .forEach((site, task) ->
+            sites.send(
+                site, Envelope.newBuilder().setBaseOffer(offer.setKey(task.toProto())).build()));
   }
 }

@@ -36,14 +36,11 @@ public final class Catalogues {
   /** Returns the columns by site and data set. The default data set has the empty name. */
   public SortedMap<String, SortedMap<String, List<String>>> columns() {
     SortedMap<String, SortedMap<String, List<String>>> all = new TreeMap<>();
-    bySite.forEach(
-        (site, listed) -> {
-          SortedMap<String, List<String>> datasets = new TreeMap<>();
-          listed
-              .getDatasetsList()
-              .forEach(each -> datasets.put(each.getName(), each.getColumnsList()));
-          all.put(site.value(), datasets);
-        });
+    bySite.forEach((site, listed) -> {
+      SortedMap<String, List<String>> datasets = new TreeMap<>();
+      listed.getDatasetsList().forEach(each -> datasets.put(each.getName(), each.getColumnsList()));
+      all.put(site.value(), datasets);
+    });
     return all;
   }
 }

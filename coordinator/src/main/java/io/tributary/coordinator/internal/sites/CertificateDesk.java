@@ -127,10 +127,9 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
           ? Set.of()
           : register.listUnverified().stream()
               .filter(entry -> !entry.state().equals("revoked"))
-              .filter(
-                  entry ->
-                      entry.certificate() == null
-                          || PeerIdentity.Person.of(entry.certificate()).isEmpty())
+              .filter(entry ->
+                  entry.certificate() == null
+                      || PeerIdentity.Person.of(entry.certificate()).isEmpty())
               .map(SiteRegister.Entry::site)
               .collect(Collectors.toSet());
     } catch (UserErrorException e) {

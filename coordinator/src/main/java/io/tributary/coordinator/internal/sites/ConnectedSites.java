@@ -284,11 +284,10 @@ public final class ConnectedSites {
     link.transferRunId = runId;
     link.transfer = link.connection.sendChunks(task, source, lacking);
     var unused =
-        link.transfer.exceptionally(
-            failure -> {
-              LOG.debug("task={} site={} model not sent: {}", task, site, failure.toString());
-              return null;
-            });
+        link.transfer.exceptionally(failure -> {
+          LOG.debug("task={} site={} model not sent: {}", task, site, failure.toString());
+          return null;
+        });
   }
 
   /** Stops sending a job's model to the site; another job's is sent on. */

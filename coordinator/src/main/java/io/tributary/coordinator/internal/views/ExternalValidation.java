@@ -31,13 +31,12 @@ public final class ExternalValidation {
   public static Optional<JobRow> inLedger(Ledger ledger, JobSpec job, JobView trained) {
     return ledger
         .jobNamed(ValidationJob.name(job))
-        .filter(
-            found ->
-                ValidationJob.isOne(found.spec())
-                    && ValidationJob.sites(job).equals(found.spec().sites())
-                    && Objects.equals(job.study(), found.spec().study())
-                    && found.spec().model().initialWeights() != null
-                    && found.spec().model().initialWeights().equals(trained.modelDigest()));
+        .filter(found ->
+            ValidationJob.isOne(found.spec())
+                && ValidationJob.sites(job).equals(found.spec().sites())
+                && Objects.equals(job.study(), found.spec().study())
+                && found.spec().model().initialWeights() != null
+                && found.spec().model().initialWeights().equals(trained.modelDigest()));
   }
 
   /** Returns the validation of a job, if it has begun. */

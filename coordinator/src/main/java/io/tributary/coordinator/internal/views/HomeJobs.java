@@ -45,11 +45,10 @@ public final class HomeJobs implements JobReader {
 
   @Override
   public JobDetails job(String name) {
-    return see(
-        views -> {
-          JobRow job = views.named(name);
-          return views.details(job, views.of(job), views.status(job, new TreeSet<>()));
-        });
+    return see(views -> {
+      JobRow job = views.named(name);
+      return views.details(job, views.of(job), views.status(job, new TreeSet<>()));
+    });
   }
 
   @Override

@@ -100,12 +100,11 @@ public final class JobHistories {
     SortedMap<String, StoredRemarks.Remark> remarks = new StoredRemarks(home).of(job.run());
     Map<String, Integer> inModel = job.sites() == null ? null : job.sites().rounds();
     List<TrainingJob.Withdrawal> all = new ArrayList<>();
-    remarks.forEach(
-        (site, remark) -> {
-          if (remark.withdrawn() != null && (inModel == null || inModel.containsKey(site))) {
-            all.add(new TrainingJob.Withdrawal(site, remark.withdrawn()));
-          }
-        });
+    remarks.forEach((site, remark) -> {
+      if (remark.withdrawn() != null && (inModel == null || inModel.containsKey(site))) {
+        all.add(new TrainingJob.Withdrawal(site, remark.withdrawn()));
+      }
+    });
     return remarks.isEmpty() ? job : Kinds.with(job, "withdrawals", all);
   }
 
@@ -122,11 +121,10 @@ public final class JobHistories {
   /** A site that comes back after a restore may show more lost rounds than were planned with. */
   private TrainingJob withLateNews(TrainingJob job) {
     return job.interruption()
-        .flatMap(
-            known ->
-                stored
-                    .releasedRounds(job.run())
-                    .map(rounds -> job.with(new DpSgd.Interruption(rounds, known.successor()))))
+        .flatMap(known ->
+            stored
+                .releasedRounds(job.run())
+                .map(rounds -> job.with(new DpSgd.Interruption(rounds, known.successor()))))
         .orElse(job);
   }
 
@@ -158,10 +156,8 @@ public final class JobHistories {
     Predicate<JobRow> ofItsStudy = job -> Objects.equals(job.spec().study(), later.spec().study());
     return ledger.jobs().stream()
         .takeWhile(job -> !job.runId().equals(later.runId()))
-        .filter(
-            job ->
-                ledger.models(job.runId(), 1).stream()
-                    .anyMatch(model -> model.digest().equals(digest)))
+        .filter(job ->
+            ledger.models(job.runId(), 1).stream().anyMatch(model -> model.digest().equals(digest)))
         .reduce(
             (older, newer) -> ofItsStudy.test(older) && !ofItsStudy.test(newer) ? older : newer);
   }
@@ -220,20 +216,18 @@ public final class JobHistories {
     }
     Optional<RoundRecord.Privacy> ofAll =
         own.map(RoundRecord::heldOut)
-            .filter(
-                scored ->
-                    scored.sites().stream()
-                        .filter(site -> site.loss() != null)
-                        .map(RoundRecord.SiteLoss::site)
-                        .collect(Collectors.toSet())
-                        .containsAll(contributors))
+            .filter(scored ->
+                scored.sites().stream()
+                    .filter(site -> site.loss() != null)
+                    .map(RoundRecord.SiteLoss::site)
+                    .collect(Collectors.toSet())
+                    .containsAll(contributors))
             .map(RoundRecord.HeldOut::privacy);
     boolean rows =
         records.stream()
             .map(RoundRecord::heldOut)
-            .anyMatch(
-                scored ->
-                    scored != null && scored.privacy() != null && !scored.privacy().persons());
+            .anyMatch(scored ->
+                scored != null && scored.privacy() != null && !scored.privacy().persons());
     return Kinds.with(
         job,
         "dp-sgd",

@@ -37,10 +37,9 @@ public final class JobResults {
               + ": restore it from a backup, or from finished/ in a site's home");
     }
     return AnalysisReport.in(models)
-        .orElseThrow(
-            () ->
-                UserErrorException.refused(
-                    "the job is no analysis: `tributary job show` has its scores"));
+        .orElseThrow(() ->
+            UserErrorException.refused(
+                "the job is no analysis: `tributary job show` has its scores"));
   }
 
   /** Whether the job had a model, and its files were deleted. */

@@ -250,14 +250,13 @@ public final class JobViews {
     List<JobNote> notes = new ArrayList<>();
     stored.notes(row).stream()
         .filter(note -> note.kind() != PlanNote.Kind.LEFT_OUT) // the job's missing sites say that
-        .flatMap(
-            note ->
-                note
-                    .after(
-                        ledger.contributors(row.runId()).stream()
-                            .map(SiteName::value)
-                            .collect(Collectors.toSet()))
-                    .stream())
+        .flatMap(note ->
+            note
+                .after(
+                    ledger.contributors(row.runId()).stream()
+                        .map(SiteName::value)
+                        .collect(Collectors.toSet()))
+                .stream())
         .map(JobNote::of)
         .forEach(notes::add);
     method.stream().map(JobNote::warning).forEach(notes::add);
@@ -327,11 +326,10 @@ public final class JobViews {
       listed =
           new ArrayList<>(ledger.jobs(JobState.ALL, MAX_LISTED).stream().map(this::of).toList());
     } else {
-      listed.replaceAll(
-          view ->
-              state(view).isAtRest() || state(view) == ShownState.QUEUED
-                  ? view
-                  : of(ledger.job(view.runId()).orElseThrow()));
+      listed.replaceAll(view ->
+          state(view).isAtRest() || state(view) == ShownState.QUEUED
+              ? view
+              : of(ledger.job(view.runId()).orElseThrow()));
     }
     return List.copyOf(listed);
   }
@@ -417,11 +415,10 @@ public final class JobViews {
     boolean completed = row.state() == JobState.COMPLETED;
     RoundRecord.HeldOut last =
         best.keptIn(row.shownState())
-            .filter(
-                record ->
-                    record.modelDigest().equals(keptDigest(row, head))
-                        || completed
-                        || JobRounds.describes(record, row, head))
+            .filter(record ->
+                record.modelDigest().equals(keptDigest(row, head))
+                    || completed
+                    || JobRounds.describes(record, row, head))
             .map(RoundRecord::heldOut)
             .orElse(null);
     String noLoss = last == null ? null : last.whyNoLoss();

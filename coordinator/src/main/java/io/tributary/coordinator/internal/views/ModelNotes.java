@@ -152,10 +152,9 @@ public final class ModelNotes {
   private Optional<String> mixedSeeds(JobRow job) {
     return Optional.of(sitesThatSay(job, StoredRemarks.Remark::mixesSeeds))
         .filter(sites -> !sites.isEmpty())
-        .map(
-            sites ->
-                "The trainer at %s sets a seed, and gets other numbers than that seed gives, so that its noise stays secret. If it keeps test rows back by that seed, they may be trained on. See Seeds in docs/reference/python.md."
-                    .formatted(Attendance.names(sites)));
+        .map(sites ->
+            "The trainer at %s sets a seed, and gets other numbers than that seed gives, so that its noise stays secret. If it keeps test rows back by that seed, they may be trained on. See Seeds in docs/reference/python.md."
+                .formatted(Attendance.names(sites)));
   }
 
   private Optional<String> sentLabels(JobRow job) {

@@ -28,10 +28,9 @@ final class ModelSites {
       Set<String> used = inSteps(ledger, job, digest);
       sites
           .entrySet()
-          .removeIf(
-              site ->
-                  !used.contains(site.getKey())
-                      && (site.getValue() == 0 || !Trait.LOCAL_STEPS.holdsFor(job.spec())));
+          .removeIf(site ->
+              !used.contains(site.getKey())
+                  && (site.getValue() == 0 || !Trait.LOCAL_STEPS.holdsFor(job.spec())));
       used.forEach(site -> sites.putIfAbsent(site, 0));
     } else if (recorded.rounds()
         < rounds) { // the newest round gets its record once it is evaluated

@@ -56,16 +56,15 @@ public final class SiteShares {
       newestSeen = newest;
     }
     return rounds.bySite().entrySet().stream()
-        .map(
-            site ->
-                new JobDetails.Contributor(
-                    site.getKey(),
-                    site.getValue(),
-                    rounds.rounds(),
-                    knowsShares && rounds.rounds() > 0
-                        ? summedShares.getOrDefault(site.getKey(), 0.0) / rounds.rounds()
-                        : null,
-                    missed(site.getKey())))
+        .map(site ->
+            new JobDetails.Contributor(
+                site.getKey(),
+                site.getValue(),
+                rounds.rounds(),
+                knowsShares && rounds.rounds() > 0
+                    ? summedShares.getOrDefault(site.getKey(), 0.0) / rounds.rounds()
+                    : null,
+                missed(site.getKey())))
         .toList();
   }
 

@@ -198,11 +198,10 @@ class ClosedJobsTest {
 
     assertThat(closed.receipts(NORTH, request))
         .singleElement()
-        .satisfies(
-            told -> {
-              assertThat(told.getTaskOutcome().getKey()).isEqualTo(task(1, 1).toProto());
-              assertThat(told.getTaskOutcome().getReceipt()).isEqualTo(RECEIPT);
-            });
+        .satisfies(told -> {
+          assertThat(told.getTaskOutcome().getKey()).isEqualTo(task(1, 1).toProto());
+          assertThat(told.getTaskOutcome().getReceipt()).isEqualTo(RECEIPT);
+        });
     assertThat(closed.receipts(SOUTH, request)).isEmpty();
     assertThat(closed.receipts(NORTH, request.toBuilder().setRunId("../etc").build())).isEmpty();
     LogRequest many = ClientMessages.logRequest(RUN, 2, Collections.nCopies(65, 1)).getLogRequest();
@@ -217,11 +216,10 @@ class ClosedJobsTest {
     ledger.setJobState(RUN, JobState.STOPPED, "stopped by its operator");
     assertThat(closed.newestEntries())
         .singleElement()
-        .satisfies(
-            message -> {
-              assertThat(message.getLogEntries().getRunId()).isEqualTo(RUN);
-              assertThat(message.getLogEntries().getEntriesList()).containsExactly(ENTRY);
-            });
+        .satisfies(message -> {
+          assertThat(message.getLogEntries().getRunId()).isEqualTo(RUN);
+          assertThat(message.getLogEntries().getEntriesList()).containsExactly(ENTRY);
+        });
   }
 
   @Test

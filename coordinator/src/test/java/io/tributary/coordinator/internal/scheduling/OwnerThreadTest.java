@@ -19,10 +19,9 @@ class OwnerThreadTest {
   void reportsADefectAndGoesOn() throws Exception {
     CompletableFuture<Throwable> reported = new CompletableFuture<>();
     owner.onFailure(reported::complete);
-    owner.execute(
-        () -> {
-          throw new IllegalStateException("defect");
-        });
+    owner.execute(() -> {
+      throw new IllegalStateException("defect");
+    });
     assertThat(reported.get(120, TimeUnit.SECONDS)).hasMessage("defect");
     CompletableFuture<Void> next = new CompletableFuture<>();
     owner.execute(() -> next.complete(null));

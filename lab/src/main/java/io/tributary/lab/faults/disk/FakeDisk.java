@@ -260,15 +260,14 @@ public final class FakeDisk {
 
   /** Makes every change of this directory durable; a rename between two is one change. */
   void sync(DirectoryNode directory) {
-    unsynced.removeIf(
-        change -> {
-          boolean concerned =
-              change.entries().stream().anyMatch(entry -> entry.directory() == directory);
-          if (concerned) {
-            change.entries().forEach(FakeDisk::makeDurable);
-          }
-          return concerned;
-        });
+    unsynced.removeIf(change -> {
+      boolean concerned =
+          change.entries().stream().anyMatch(entry -> entry.directory() == directory);
+      if (concerned) {
+        change.entries().forEach(FakeDisk::makeDurable);
+      }
+      return concerned;
+    });
   }
 
   void force(FileNode file) {

@@ -110,15 +110,14 @@ final class FakeEnd implements WireConnection {
 
   /** The handshake is done. */
   void open(Runnable then) {
-    onLoop(
-        () -> {
-          if (state == State.OPEN) {
-            opened = true;
-            guarded(() -> listener.opened(this));
-            then.run();
-            takeWaiting(); // from the other end, which was open before
-          }
-        });
+    onLoop(() -> {
+      if (state == State.OPEN) {
+        opened = true;
+        guarded(() -> listener.opened(this));
+        then.run();
+        takeWaiting(); // from the other end, which was open before
+      }
+    });
   }
 
   void arrived(Frame frame) {
@@ -239,11 +238,9 @@ final class FakeEnd implements WireConnection {
     if (state == State.OPEN) {
       network
           .watch()
-          .trace(
-              () ->
-                  "%s %s %s: %s"
-                      .formatted(
-                          process, out == Way.UP ? "to" : "tells", site, Traces.line(message)));
+          .trace(() ->
+              "%s %s %s: %s"
+                  .formatted(process, out == Way.UP ? "to" : "tells", site, Traces.line(message)));
       network.watch().sent(site, out, message);
       transmit(new Frame.Control(message));
     }

@@ -147,17 +147,15 @@ public final class FakeNetwork {
     ends.removeIf(FakeEnd::isGone);
     ends.add(siteEnd);
     ends.add(coordinatorEnd);
-    coordinatorEnd.open(
-        () ->
-            site.later(
-                link.latencyMillis(),
-                () ->
-                    siteEnd.open(
-                        () -> {
-                          if (!connected.complete(siteEnd)) {
-                            siteEnd.close("the site gave up"); // cancelled meanwhile
-                          }
-                        })));
+    coordinatorEnd.open(() ->
+        site.later(
+            link.latencyMillis(),
+            () ->
+                siteEnd.open(() -> {
+                  if (!connected.complete(siteEnd)) {
+                    siteEnd.close("the site gave up"); // cancelled meanwhile
+                  }
+                })));
   }
 
   /**

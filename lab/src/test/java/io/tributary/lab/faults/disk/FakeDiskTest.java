@@ -86,71 +86,65 @@ class FakeDiskTest {
   @Test
   void forcingAFileDoesNotKeepItsName() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  Files.write(mount.getPath("/f"), bytes(4, 1));
-                  force(mount.getPath("/f"));
-                }))
+            found(mount -> {
+              Files.write(mount.getPath("/f"), bytes(4, 1));
+              force(mount.getPath("/f"));
+            }))
         .containsExactlyInAnyOrder("", "f=1@0#4");
   }
 
   @Test
   void forcingADirectoryDoesNotKeepItsFilesContent() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  Files.write(mount.getPath("/f"), bytes(4, 1));
-                  force(mount.getPath("/"));
-                }))
+            found(mount -> {
+              Files.write(mount.getPath("/f"), bytes(4, 1));
+              force(mount.getPath("/"));
+            }))
         .containsExactlyInAnyOrder("f=#0", "f=0@0#4", "f=1@0#4");
   }
 
   @Test
   void aRenameThatIsNotForcedMayBeLostButIsNeverHalfDone() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  Path target = mount.getPath("/f");
-                  DurableFiles.write(target, bytes(4, 1));
-                  Path temporary = Files.write(mount.getPath("/t"), bytes(4, 2));
-                  force(temporary);
-                  force(mount.getPath("/"));
-                  Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
-                }))
+            found(mount -> {
+              Path target = mount.getPath("/f");
+              DurableFiles.write(target, bytes(4, 1));
+              Path temporary = Files.write(mount.getPath("/t"), bytes(4, 2));
+              force(temporary);
+              force(mount.getPath("/"));
+              Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+            }))
         .containsExactlyInAnyOrder("f=1@0#4 t=2@0#4", "f=2@0#4");
   }
 
   @Test
   void aRenameOfAFileThatWasNotForcedMayLeaveAnEmptyOne() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  Path temporary = Files.write(mount.getPath("/t"), bytes(4, 2));
-                  Files.move(temporary, mount.getPath("/f"), StandardCopyOption.ATOMIC_MOVE);
-                  force(mount.getPath("/"));
-                }))
+            found(mount -> {
+              Path temporary = Files.write(mount.getPath("/t"), bytes(4, 2));
+              Files.move(temporary, mount.getPath("/f"), StandardCopyOption.ATOMIC_MOVE);
+              force(mount.getPath("/"));
+            }))
         .contains("f=#0");
   }
 
   @Test
   void aDeletionThatIsNotForcedMayBeUndone() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  DurableFiles.write(mount.getPath("/f"), bytes(4, 1));
-                  Files.delete(mount.getPath("/f"));
-                }))
+            found(mount -> {
+              DurableFiles.write(mount.getPath("/f"), bytes(4, 1));
+              Files.delete(mount.getPath("/f"));
+            }))
         .containsExactlyInAnyOrder("", "f=1@0#4");
   }
 
   @Test
   void aDirectoryWhoseParentIsNotForcedMayBeLostWithAllThatIsInIt() throws IOException {
     assertThat(
-            found(
-                mount -> {
-                  Files.createDirectory(mount.getPath("/d"));
-                  DurableFiles.write(mount.getPath("/d/f"), bytes(4, 1));
-                }))
+            found(mount -> {
+              Files.createDirectory(mount.getPath("/d"));
+              DurableFiles.write(mount.getPath("/d/f"), bytes(4, 1));
+            }))
         .containsExactlyInAnyOrder("", "d=/[f]");
   }
 
@@ -214,14 +208,13 @@ class FakeDiskTest {
   @Test
   void aWriteMayBeTornAtASectorsEdgeOnly() throws IOException {
     Set<String> found =
-        found(
-            mount -> {
-              DurableFiles.write(mount.getPath("/f"), bytes(1024, 1));
-              try (FileChannel channel =
-                  FileChannel.open(mount.getPath("/f"), StandardOpenOption.WRITE)) {
-                channel.write(ByteBuffer.wrap(bytes(1024, 2)), 0);
-              }
-            });
+        found(mount -> {
+          DurableFiles.write(mount.getPath("/f"), bytes(1024, 1));
+          try (FileChannel channel =
+              FileChannel.open(mount.getPath("/f"), StandardOpenOption.WRITE)) {
+            channel.write(ByteBuffer.wrap(bytes(1024, 2)), 0);
+          }
+        });
     assertThat(found)
         .containsExactlyInAnyOrder(
             "f=1@0#1024", "f=2@0#1024", "f=1@0,2@512#1024", "f=2@0,1@512#1024");
@@ -230,15 +223,14 @@ class FakeDiskTest {
   @Test
   void twoWritesOfASectorSurviveInTheirOrder() throws IOException {
     Set<String> found =
-        found(
-            mount -> {
-              DurableFiles.write(mount.getPath("/f"), bytes(100, 1));
-              try (FileChannel channel =
-                  FileChannel.open(mount.getPath("/f"), StandardOpenOption.WRITE)) {
-                channel.write(ByteBuffer.wrap(bytes(50, 2)), 0);
-                channel.write(ByteBuffer.wrap(bytes(100, 3)), 0);
-              }
-            });
+        found(mount -> {
+          DurableFiles.write(mount.getPath("/f"), bytes(100, 1));
+          try (FileChannel channel =
+              FileChannel.open(mount.getPath("/f"), StandardOpenOption.WRITE)) {
+            channel.write(ByteBuffer.wrap(bytes(50, 2)), 0);
+            channel.write(ByteBuffer.wrap(bytes(100, 3)), 0);
+          }
+        });
     assertThat(found).containsExactlyInAnyOrder("f=1@0#100", "f=2@0,1@50#100", "f=3@0#100");
   }
 
@@ -274,11 +266,10 @@ class FakeDiskTest {
       byte[] sector = Arrays.copyOfRange(left, from, to);
       assertThat(history)
           .as("sector at %d", at)
-          .anyMatch(
-              version ->
-                  Arrays.equals(
-                      Arrays.copyOfRange(Arrays.copyOf(version, to + version.length), from, to),
-                      sector));
+          .anyMatch(version ->
+              Arrays.equals(
+                  Arrays.copyOfRange(Arrays.copyOf(version, to + version.length), from, to),
+                  sector));
     }
   }
 
@@ -330,12 +321,11 @@ class FakeDiskTest {
   void aFaultFailsTheOperationAndNothingOfItHappens() throws IOException {
     FakeDisk disk = new FakeDisk();
     FileSystem mount =
-        disk.mount(
-            (operation, path) -> {
-              if (operation == DiskFaults.Operation.MOVE) {
-                throw new IOException("injected");
-              }
-            });
+        disk.mount((operation, path) -> {
+          if (operation == DiskFaults.Operation.MOVE) {
+            throw new IOException("injected");
+          }
+        });
     assertThatThrownBy(() -> DurableFiles.write(mount.getPath("/f"), bytes(4, 1)))
         .hasMessage("injected");
     assertThat(disk.names("/")).isEmpty();

@@ -78,16 +78,15 @@ class FakeProcessTest {
     FakeProcess process = new FakeProcess("p", events);
     Executor thread = process.thread();
     List<String> ran = new ArrayList<>();
-    thread.execute(
-        () -> {
-          try {
-            ran.add("before");
-            thread.execute(() -> ran.add("queued"));
-            throw process.endHere(Death.KILLED);
-          } finally {
-            assertThatThrownBy(() -> thread.execute(() -> {})).isInstanceOf(ProcessEnded.class);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        ran.add("before");
+        thread.execute(() -> ran.add("queued"));
+        throw process.endHere(Death.KILLED);
+      } finally {
+        assertThatThrownBy(() -> thread.execute(() -> {})).isInstanceOf(ProcessEnded.class);
+      }
+    });
     process.later(1000, () -> ran.add("timer"));
     runAll(events);
 
@@ -103,10 +102,9 @@ class FakeProcessTest {
     FakeProcess process = new FakeProcess("p", events);
     List<String> ran = new ArrayList<>();
     Executor thread = process.thread();
-    thread.execute(
-        () -> {
-          throw new IllegalStateException("a defect");
-        });
+    thread.execute(() -> {
+      throw new IllegalStateException("a defect");
+    });
     thread.execute(() -> ran.add("next"));
     runAll(events);
 

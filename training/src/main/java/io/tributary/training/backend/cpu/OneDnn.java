@@ -53,23 +53,22 @@ final class OneDnn {
   }
 
   static void sgemm(Term term, boolean accumulate, Matrix c) {
-    OpenMp.alone(
-        () ->
-            check(
-                dnnl.dnnl_sgemm(
-                    (byte) (term.transpose() == Transpose.FIRST ? 'T' : 'N'),
-                    (byte) (term.transpose() == Transpose.SECOND ? 'T' : 'N'),
-                    c.rows,
-                    c.columns,
-                    term.inner(),
-                    term.scale(),
-                    term.a().pointer(),
-                    term.a().stride,
-                    term.b().pointer(),
-                    term.b().stride,
-                    accumulate ? 1 : 0,
-                    c.pointer(),
-                    c.stride)));
+    OpenMp.alone(() ->
+        check(
+            dnnl.dnnl_sgemm(
+                (byte) (term.transpose() == Transpose.FIRST ? 'T' : 'N'),
+                (byte) (term.transpose() == Transpose.SECOND ? 'T' : 'N'),
+                c.rows,
+                c.columns,
+                term.inner(),
+                term.scale(),
+                term.a().pointer(),
+                term.a().stride,
+                term.b().pointer(),
+                term.b().stride,
+                accumulate ? 1 : 0,
+                c.pointer(),
+                c.stride)));
   }
 
   /** Writes c (m, n) from dense unsigned bytes a (m, k) and signed bytes b. */
@@ -83,27 +82,26 @@ final class OneDnn {
       int strideB,
       IntPointer c,
       int strideC) {
-    OpenMp.alone(
-        () ->
-            check(
-                dnnl.dnnl_gemm_u8s8s32(
-                    (byte) 'N',
-                    (byte) (transposed ? 'T' : 'N'),
-                    (byte) 'F',
-                    m,
-                    n,
-                    k,
-                    1,
-                    a,
-                    k,
-                    (byte) 0,
-                    b,
-                    strideB,
-                    (byte) 0,
-                    0,
-                    c,
-                    strideC,
-                    NO_OFFSET)));
+    OpenMp.alone(() ->
+        check(
+            dnnl.dnnl_gemm_u8s8s32(
+                (byte) 'N',
+                (byte) (transposed ? 'T' : 'N'),
+                (byte) 'F',
+                m,
+                n,
+                k,
+                1,
+                a,
+                k,
+                (byte) 0,
+                b,
+                strideB,
+                (byte) 0,
+                0,
+                c,
+                strideC,
+                NO_OFFSET)));
   }
 
   /**
@@ -111,18 +109,17 @@ final class OneDnn {
    * for each shape.
    */
   static void matmul(Term term, Matrix c) {
-    OpenMp.alone(
-        () -> {
-          Deque<Runnable> made = new ArrayDeque<>();
-          @SuppressWarnings("unchecked") // its empty list of classes
-          PointerScope scope = new PointerScope();
-          try {
-            matmul(term, c, made);
-          } finally {
-            made.forEach(Runnable::run);
-            scope.close();
-          }
-        });
+    OpenMp.alone(() -> {
+      Deque<Runnable> made = new ArrayDeque<>();
+      @SuppressWarnings("unchecked") // its empty list of classes
+      PointerScope scope = new PointerScope();
+      try {
+        matmul(term, c, made);
+      } finally {
+        made.forEach(Runnable::run);
+        scope.close();
+      }
+    });
   }
 
   private static void matmul(Term term, Matrix c, Deque<Runnable> made) {

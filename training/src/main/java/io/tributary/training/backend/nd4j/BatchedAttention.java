@@ -68,14 +68,13 @@ final class BatchedAttention {
       @Nullable Nd4jTensor localMask, Nd4jTensor qkv, Nd4jTensor keysAndValues, Nd4jTensor output) {
     split(qkv, keysAndValues);
     Nd4jTensor result = ofQueries("output");
-    inChunks(
-        chunk ->
-            matmuls.attention(
-                chunk.weights(localMask),
-                chunk.keys("values"),
-                Transpose.NEITHER,
-                1,
-                chunk.queries("output")));
+    inChunks(chunk ->
+        matmuls.attention(
+            chunk.weights(localMask),
+            chunk.keys("values"),
+            Transpose.NEITHER,
+            1,
+            chunk.queries("output")));
     queries.pack(result, output);
   }
 

@@ -73,11 +73,10 @@ class FixedRowsTest {
   void theLibraryGetsOnlyCallsOfOneShape() {
     List<List<Integer>> shapes = new ArrayList<>();
     FixedRows fixed =
-        new FixedRows(
-            (term, accumulate, c) -> {
-              shapes.add(List.of(c.rows, term.a().stride, c.stride));
-              KernelMatmul.multiply(term, accumulate, c);
-            });
+        new FixedRows((term, accumulate, c) -> {
+          shapes.add(List.of(c.rows, term.a().stride, c.stride));
+          KernelMatmul.multiply(term, accumulate, c);
+        });
     Matrix c = drawn("c", 100, 512);
     Matrix a = drawn("a", 100, 20);
 
@@ -90,13 +89,12 @@ class FixedRowsTest {
   @Test
   void aLibraryThatAddsItsLastRowInAnotherOrderIsNotUsed() {
     FixedRows fixed =
-        new FixedRows(
-            (term, accumulate, c) -> {
-              KernelMatmul.multiply(term, false, c);
-              Term last = term.rows(c.rows - 1, 1);
-              KernelMatmul.multiply(last.part(10, 10), false, c.rows(c.rows - 1, 1));
-              KernelMatmul.multiply(last.part(0, 10), true, c.rows(c.rows - 1, 1));
-            });
+        new FixedRows((term, accumulate, c) -> {
+          KernelMatmul.multiply(term, false, c);
+          Term last = term.rows(c.rows - 1, 1);
+          KernelMatmul.multiply(last.part(10, 10), false, c.rows(c.rows - 1, 1));
+          KernelMatmul.multiply(last.part(0, 10), true, c.rows(c.rows - 1, 1));
+        });
     Matrix a = scratch.take("a", FixedRows.ROWS, 20).fill(drawn("row", 1, 20).row(0));
     Matrix c = scratch.take("c", FixedRows.ROWS, 64);
 

@@ -50,10 +50,9 @@ class Int8MatmulsTest {
             expected,
             at ->
                 IntStream.range(0, k)
-                    .map(
-                        i ->
-                            Byte.toUnsignedInt(a[at / n * k + i])
-                                * b[transposed ? at % n * k + i : i * n + at % n])
+                    .map(i ->
+                        Byte.toUnsignedInt(a[at / n * k + i])
+                            * b[transposed ? at % n * k + i : i * n + at % n])
                     .sum());
         int[] found = new int[m * n];
         try (BytePointer left = new BytePointer(a);
@@ -118,18 +117,16 @@ class Int8MatmulsTest {
     logger.setLevel(ch.qos.logback.classic.Level.WARN);
     assertThat(Int8Trial.passes(OneDnn::integerGemm)).isTrue();
     assertThat(
-            Int8Trial.passes(
-                (m, n, k, a, b, transposed, strideB, c, strideC) -> {
-                  OneDnn.integerGemm(m, n, k, a, b, transposed, strideB, c, strideC);
-                  long last = (m - 1L) * strideC + n - 1;
-                  c.put(last, c.get(last) + (transposed && m > 32 ? 1 : 0));
-                }))
+            Int8Trial.passes((m, n, k, a, b, transposed, strideB, c, strideC) -> {
+              OneDnn.integerGemm(m, n, k, a, b, transposed, strideB, c, strideC);
+              long last = (m - 1L) * strideC + n - 1;
+              c.put(last, c.get(last) + (transposed && m > 32 ? 1 : 0));
+            }))
         .isFalse();
     assertThat(
-            Int8Trial.passes(
-                (m, n, k, a, b, transposed, strideB, c, strideC) -> {
-                  throw new IllegalStateException("refused");
-                }))
+            Int8Trial.passes((m, n, k, a, b, transposed, strideB, c, strideC) -> {
+              throw new IllegalStateException("refused");
+            }))
         .isFalse();
     assertThat(log.list).hasSize(2).allMatch(event -> event.getMessage().contains("without int8"));
   }

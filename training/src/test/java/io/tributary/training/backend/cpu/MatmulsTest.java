@@ -243,10 +243,9 @@ class MatmulsTest {
   void aWrongOrRefusingMultiplierFailsTheSelfCheck() {
     assertThat(TrialMatmul.roundsRightly((term, c) -> {})).isFalse();
     assertThat(
-            TrialMatmul.roundsRightly(
-                (term, c) -> {
-                  throw new IllegalStateException();
-                }))
+            TrialMatmul.roundsRightly((term, c) -> {
+              throw new IllegalStateException();
+            }))
         .isFalse();
   }
 

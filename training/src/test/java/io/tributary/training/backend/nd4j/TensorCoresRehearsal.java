@@ -68,10 +68,9 @@ class TensorCoresRehearsal {
           double loss = cpu.lossAndGradient(weights, batch, expected);
 
           Map<StandIn, Long> counts =
-              StandIn.count(
-                  () ->
-                      assertThat(gpu.lossAndGradient(weights, batch, found))
-                          .isCloseTo(loss, within(tolerance * loss)));
+              StandIn.count(() ->
+                  assertThat(gpu.lossAndGradient(weights, batch, found))
+                      .isCloseTo(loss, within(tolerance * loss)));
 
           assertThat(difference(found, expected)).as(family + tuning).isLessThan(tolerance);
           assertThat(counts.get(StandIn.OPERATIONS_IN_16_BITS) == 0)

@@ -247,18 +247,15 @@ public final class ConversationFiles {
       return Optional.empty();
     } catch (IOException firstRowOrUnreadable) {
       return ChatColumnNames.among(source.chat(), names)
-          .map(
-              columns ->
-                  OneLine.of(
-                      "In %s, %s."
-                          .formatted(
-                              files.get(0).getFileName(),
-                              ChatColumnNames.roles(
-                                  columns,
-                                  ConversationRow.unread(
-                                      names,
-                                      columns,
-                                      Stream.ofNullable(source.person()).toList())))));
+          .map(columns ->
+              OneLine.of(
+                  "In %s, %s."
+                      .formatted(
+                          files.get(0).getFileName(),
+                          ChatColumnNames.roles(
+                              columns,
+                              ConversationRow.unread(
+                                  names, columns, Stream.ofNullable(source.person()).toList())))));
     }
   }
 

@@ -42,9 +42,8 @@ public final class ConversationRow {
               Map.entry(Role.USER, "user human"),
               Map.entry(Role.ASSISTANT, "assistant gpt model " + ToolFields.CALL_ROLE),
               Map.entry(Role.TOOL, "tool function observation ipython"))
-          .flatMap(
-              role ->
-                  Stream.of(role.getValue().split(" ")).map(name -> Map.entry(name, role.getKey())))
+          .flatMap(role ->
+              Stream.of(role.getValue().split(" ")).map(name -> Map.entry(name, role.getKey())))
           .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
 
   /** Keys that change what a conversation means, so that it must not be read without them. */
@@ -307,13 +306,12 @@ public final class ConversationRow {
   private static boolean isMessage(JsonNode node) {
     return (node.has("role") && node.has("content"))
         || Stream.of("role", "from")
-            .anyMatch(
-                key ->
-                    ROLES.containsKey(node.path(key).asText().strip().toLowerCase(Locale.ROOT))
-                        && (node.size() == 1
-                            || node.has("value")
-                            || node.has("content")
-                            || node.has("tool_calls")));
+            .anyMatch(key ->
+                ROLES.containsKey(node.path(key).asText().strip().toLowerCase(Locale.ROOT))
+                    && (node.size() == 1
+                        || node.has("value")
+                        || node.has("content")
+                        || node.has("tool_calls")));
   }
 
   /** With the spaces of Python's json.dumps, which is the JSON that pretrained models know best. */

@@ -67,14 +67,17 @@ public final class PromptRows {
     this.source = source;
     this.stated = Objects.requireNonNullElse(source.chat(), ChatColumns.USUAL);
     int maxColumns = DataLimits.standard().maxColumns();
-    pass(row -> {
-          count++;
-          hasTools |= !Message.toolsOf(row.messages()).isEmpty();
-          names.addAll(row.fields().keySet());
-          Require.that(
-              names.size() <= maxColumns,
-              "the rows have more than " + maxColumns + " different keys: give all the same ones");
-        })
+    pass(
+            row -> {
+              count++;
+              hasTools |= !Message.toolsOf(row.messages()).isEmpty();
+              names.addAll(row.fields().keySet());
+              Require.that(
+                  names.size() <= maxColumns,
+                  "the rows have more than "
+                      + maxColumns
+                      + " different keys: give all the same ones");
+            })
         .forEach(warnings);
     Require.that(count > 0, source.path() + " has no rows: name another --data");
     Require.that(
@@ -158,10 +161,9 @@ public final class PromptRows {
     ChatColumns preference =
         ChatColumnNames.among(stated, row.keySet())
             .filter(any -> source.text() == null)
-            .filter(
-                found ->
-                    ChatColumnNames.rejected(found, row.keySet()).isPresent()
-                        && ChatColumnNames.lacksPrompt(found))
+            .filter(found ->
+                ChatColumnNames.rejected(found, row.keySet()).isPresent()
+                    && ChatColumnNames.lacksPrompt(found))
             .orElse(null);
     if (preference != null) {
       shapes.add(Shape.CONVERSATIONS);

@@ -29,10 +29,9 @@ public final class RowCount {
     }
     List<Path> plain =
         files.stream()
-            .filter(
-                file ->
-                    file.toString().matches("(?is).*\\.(csv|tsv|jsonl)")
-                        && file.toFile().length() > PIECE)
+            .filter(file ->
+                file.toString().matches("(?is).*\\.(csv|tsv|jsonl)")
+                    && file.toFile().length() > PIECE)
             .toList();
     if (plain.stream()
             .mapToDouble(file -> (double) lines(file, 0) * file.toFile().length() / PIECE)

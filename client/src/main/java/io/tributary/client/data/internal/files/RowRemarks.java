@@ -17,10 +17,8 @@ public final class RowRemarks {
 
   /** Warns of what was remarked since the last call. */
   public void tell(Path file, DataProblems warnings) {
-    counts.forEach(
-        (remark, rows) ->
-            warnings.warn(
-                file, "in %d %s, %s".formatted(rows, rows == 1 ? "row" : "rows", remark)));
+    counts.forEach((remark, rows) ->
+        warnings.warn(file, "in %d %s, %s".formatted(rows, rows == 1 ? "row" : "rows", remark)));
     counts.clear();
   }
 }

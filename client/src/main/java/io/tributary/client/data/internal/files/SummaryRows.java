@@ -135,10 +135,9 @@ final class SummaryRows {
     Numeral numeral = Numeral.of(cell(row, column));
     // A last 1 below a single 1 is no sum of flags.
     return IntStream.range(0, sums.length)
-        .anyMatch(
-            style ->
-                Math.abs(sums[style][column]) > 1
-                    && numeral.in(STYLES.get(style)) / sums[style][column] >= least);
+        .anyMatch(style ->
+            Math.abs(sums[style][column]) > 1
+                && numeral.in(STYLES.get(style)) / sums[style][column] >= least);
   }
 
   /**

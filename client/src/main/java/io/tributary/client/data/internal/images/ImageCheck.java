@@ -190,20 +190,19 @@ public final class ImageCheck {
                         stamp,
                         each.picture())));
       } else if (!known.isEmpty() && known.get(0).stamp() == stamp) {
-        known.forEach(
-            same ->
-                images.add(
-                    image(
-                        listed,
-                        same.frame(),
-                        listed.label(),
-                        same.width(),
-                        same.height(),
-                        same.content(),
-                        same.patientId(),
-                        same.blank(),
-                        stamp,
-                        null)));
+        known.forEach(same ->
+            images.add(
+                image(
+                    listed,
+                    same.frame(),
+                    listed.label(),
+                    same.width(),
+                    same.height(),
+                    same.content(),
+                    same.patientId(),
+                    same.blank(),
+                    stamp,
+                    null)));
       } else if (Files.size(file) > MAX_SHARED_BYTES) {
         synchronized (this) {
           decode(listed, stamp, images);

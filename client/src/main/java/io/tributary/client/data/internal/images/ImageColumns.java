@@ -142,10 +142,8 @@ public final class ImageColumns {
     NamedFiles files = new NamedFiles(SourceKeys.location(stated), DataLimits.standard());
     return rows.stream()
         .map(row -> row[column].strip())
-        .filter(
-            cell ->
-                !cell.isEmpty()
-                    && (FILES.test(names.get(column)) || ImageFiles.isNamedAsImage(cell)))
+        .filter(cell ->
+            !cell.isEmpty() && (FILES.test(names.get(column)) || ImageFiles.isNamedAsImage(cell)))
         .flatMap(cell -> files.find(cell).stream())
         .anyMatch(ImageFiles::isImage);
   }
@@ -206,11 +204,10 @@ public final class ImageColumns {
   private String label(List<String> wanted, @Nullable String siteColumn) {
     List<String> left =
         others()
-            .filter(
-                name ->
-                    !name.equalsIgnoreCase(siteColumn)
-                        && !name.equalsIgnoreCase(person().orElse(""))
-                        && !IDS.test(name))
+            .filter(name ->
+                !name.equalsIgnoreCase(siteColumn)
+                    && !name.equalsIgnoreCase(person().orElse(""))
+                    && !IDS.test(name))
             .toList();
     Vocabulary known = Vocabulary.ofNames(others().toList());
     if (!wanted.isEmpty() && wanted.stream().allMatch(known::contains)) {
@@ -219,18 +216,14 @@ public final class ImageColumns {
     return left.stream()
         .filter(LABELS)
         .findFirst()
-        .or(
-            () ->
-                Optional.of(String.join(",", left))
-                    .filter(
-                        any ->
-                            left.size() == 1
-                                || (left.size() > 1 && left.stream().allMatch(this::isFlag))))
-        .orElseThrow(
-            () ->
-                UserErrorException.usage(
-                    "%s lists images, but which column is their label? Name it by --label; the table has %s"
-                        .formatted(stated.path(), DataErrors.shown(names))));
+        .or(() ->
+            Optional.of(String.join(",", left))
+                .filter(any ->
+                    left.size() == 1 || (left.size() > 1 && left.stream().allMatch(this::isFlag))))
+        .orElseThrow(() ->
+            UserErrorException.usage(
+                "%s lists images, but which column is their label? Name it by --label; the table has %s"
+                    .formatted(stated.path(), DataErrors.shown(names))));
   }
 
   private boolean isFlag(String name) {

@@ -57,24 +57,21 @@ public final class ImageLayout {
     parts
         .distinct()
         .flatMap(part -> Stream.iterate(part, at -> isBelow(root, at), Path::getParent))
-        .forEach(
-            part ->
-                Stream.of(Side.values())
-                    .filter(side -> side.name.matcher(name(part)).find())
-                    .findFirst()
-                    .ifPresent(
-                        side ->
-                            byParent
-                                .computeIfAbsent(part.getParent(), any -> new EnumMap<>(Side.class))
-                                .putIfAbsent(side, part)));
+        .forEach(part ->
+            Stream.of(Side.values())
+                .filter(side -> side.name.matcher(name(part)).find())
+                .findFirst()
+                .ifPresent(side ->
+                    byParent
+                        .computeIfAbsent(part.getParent(), any -> new EnumMap<>(Side.class))
+                        .putIfAbsent(side, part)));
     return byParent.values().stream()
         .filter(sides -> sides.size() > 1)
         .findFirst()
         .map(sides -> sides.values().stream().map(Path::toString).collect(Collectors.joining(", ")))
-        .map(
-            names ->
-                OneLine.of(names, Integer.MAX_VALUE)
-                    + " seem to be the parts of a split, so test images would be trained on: name only the training images, and keep the others apart for simulate --test or evaluate. If they are sites or classes, rename them");
+        .map(names ->
+            OneLine.of(names, Integer.MAX_VALUE)
+                + " seem to be the parts of a split, so test images would be trained on: name only the training images, and keep the others apart for simulate --test or evaluate. If they are sites or classes, rename them");
   }
 
   private static boolean isBelow(Path root, Path part) {
@@ -106,16 +103,14 @@ public final class ImageLayout {
     return named.stream()
         .filter(file -> isNamedAfterAnother(file, stems))
         .findFirst()
-        .or(
-            () ->
-                IntStream.iterate(0, at -> at < named.size(), at -> at + step)
-                    .mapToObj(named::get)
-                    .filter(file -> named.size() < files.size() && hasFewShades(file))
-                    .findFirst())
-        .map(
-            mask ->
-                "files such as %s seem to be segmentation masks, which give the class away and would count as images: move them elsewhere, or list the images in a table"
-                    .formatted(OneLine.of(mask.toString(), Integer.MAX_VALUE)));
+        .or(() ->
+            IntStream.iterate(0, at -> at < named.size(), at -> at + step)
+                .mapToObj(named::get)
+                .filter(file -> named.size() < files.size() && hasFewShades(file))
+                .findFirst())
+        .map(mask ->
+            "files such as %s seem to be segmentation masks, which give the class away and would count as images: move them elsewhere, or list the images in a table"
+                .formatted(OneLine.of(mask.toString(), Integer.MAX_VALUE)));
   }
 
   private static String stem(String name) {

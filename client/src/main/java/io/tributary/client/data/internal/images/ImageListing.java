@@ -100,10 +100,9 @@ public final class ImageListing {
     Path root = SourceKeys.location(source);
     return ImageFiles.among(FileListing.at(root, limits)).stream()
         .filter(file -> !IdxFiles.holdsLabels(file))
-        .map(
-            file ->
-                new Listed(
-                    file, shared(Objects.toString(FileListing.folder(root, file), "")), null, null))
+        .map(file ->
+            new Listed(
+                file, shared(Objects.toString(FileListing.folder(root, file), "")), null, null))
         .toList();
   }
 

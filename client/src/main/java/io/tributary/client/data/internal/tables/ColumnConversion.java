@@ -95,23 +95,21 @@ public final class ColumnConversion {
     if (feature.categorical() && !byRecord) {
       Stream.concat(known.stream(), here.values().keySet().stream())
           .filter(code -> code.matches("-?[0-9]{1,7}") && values.indexOf(site.renamed(code)) >= 0)
-          .forEach(
-              code ->
-                  byCode.merge(
-                      Float.valueOf(code),
-                      (float) values.indexOf(site.renamed(code)),
-                      (one, other) -> one.equals(other) ? one : UNKNOWN));
+          .forEach(code ->
+              byCode.merge(
+                  Float.valueOf(code),
+                  (float) values.indexOf(site.renamed(code)),
+                  (one, other) -> one.equals(other) ? one : UNKNOWN));
     } else if (!feature.categorical()) {
       here.values()
-          .forEach(
-              (code, word) -> {
-                float number = cells.statedNumber(word);
-                byCode.put(
-                    cells.statedNumber(code),
-                    site.isMissing(word)
-                        ? DROPPED
-                        : Float.isNaN(number) ? UNKNOWN : (float) (number * factor + offset));
-              });
+          .forEach((code, word) -> {
+            float number = cells.statedNumber(word);
+            byCode.put(
+                cells.statedNumber(code),
+                site.isMissing(word)
+                    ? DROPPED
+                    : Float.isNaN(number) ? UNKNOWN : (float) (number * factor + offset));
+          });
     }
   }
 

@@ -138,26 +138,21 @@ public final class ColumnFindings {
     }
     Map<Integer, String> words = new HashMap<>();
     Map<String, PersonCount> holders = new TreeMap<>();
-    rows.forEach(
-        row -> {
-          int cell = cells.applyAsInt(row);
-          if (ColumnCells.wordOf(cell) >= 0
-              && conversion.listedValue(cell) == ColumnConversion.UNKNOWN) {
-            String word =
-                words.computeIfAbsent(cell, any -> Words.tidy(conversion.renamed(text(row))));
-            holders
-                .computeIfAbsent(word, any -> new PersonCount(minPersons))
-                .add(table.person(row));
-          }
-        });
+    rows.forEach(row -> {
+      int cell = cells.applyAsInt(row);
+      if (ColumnCells.wordOf(cell) >= 0
+          && conversion.listedValue(cell) == ColumnConversion.UNKNOWN) {
+        String word = words.computeIfAbsent(cell, any -> Words.tidy(conversion.renamed(text(row))));
+        holders.computeIfAbsent(word, any -> new PersonCount(minPersons)).add(table.person(row));
+      }
+    });
     Vocabulary listed = Vocabulary.ofValues(feature.values());
     Map<String, Long> common = new TreeMap<>();
-    holders.forEach(
-        (word, persons) -> {
-          if (persons.isEnough() && Feature.isWord(word) && !listed.contains(word)) {
-            common.put(word, (long) persons.rows());
-          }
-        });
+    holders.forEach((word, persons) -> {
+      if (persons.isEnough() && Feature.isWord(word) && !listed.contains(word)) {
+        common.put(word, (long) persons.rows());
+      }
+    });
     return Vocabulary.merged(common).entrySet().stream()
         .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
         .map(Map.Entry::getKey)
@@ -207,10 +202,8 @@ public final class ColumnFindings {
   private boolean hasOtherCoding() {
     if (otherCoding == null && feature.categorical() && unknown > 0) {
       Map<String, Long> words = new HashMap<>();
-      unknownCells.forEach(
-          (cell, row) ->
-              words.merge(
-                  Words.valueKey(text(row)), unknownCounts.getOrDefault(cell, 0L), Long::sum));
+      unknownCells.forEach((cell, row) ->
+          words.merge(Words.valueKey(text(row)), unknownCounts.getOrDefault(cell, 0L), Long::sum));
       OtherCoding coding = new OtherCoding(feature, occurs, words);
       otherCoding =
           (here.values().isEmpty() && coding.isShifted())
@@ -591,11 +584,9 @@ public final class ColumnFindings {
   private static Optional<String> like(String word, List<String> known) {
     List<String> begun =
         known.stream()
-            .filter(
-                name ->
-                    !name.isEmpty()
-                        && name.regionMatches(
-                            true, 0, word, 0, Math.min(name.length(), word.length())))
+            .filter(name ->
+                !name.isEmpty()
+                    && name.regionMatches(true, 0, word, 0, Math.min(name.length(), word.length())))
             .toList();
     if (word.matches("[-0-9.,]*")) {
       return Optional.empty(); // a code that is nearly another one means something else

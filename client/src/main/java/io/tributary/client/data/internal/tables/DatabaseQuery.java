@@ -87,22 +87,21 @@ public final class DatabaseQuery {
     AtomicReference<Statement> running = new AtomicReference<>();
     AtomicBoolean givenUp = new AtomicBoolean();
     FutureTask<Long> reading =
-        started(
-            () -> {
-              try (Connection connection = connect(database, password);
-                  Statement statement = connection.createStatement()) {
-                running.set(statement);
-                if (givenUp.get()) {
-                  return 0L;
-                }
-                statement.setFetchSize(FETCHED_ROWS);
-                try (ResultSet rows = statement.executeQuery(query)) {
-                  return copy(database, rows, file, limits, header);
-                } finally {
-                  connection.rollback();
-                }
-              }
-            });
+        started(() -> {
+          try (Connection connection = connect(database, password);
+              Statement statement = connection.createStatement()) {
+            running.set(statement);
+            if (givenUp.get()) {
+              return 0L;
+            }
+            statement.setFetchSize(FETCHED_ROWS);
+            try (ResultSet rows = statement.executeQuery(query)) {
+              return copy(database, rows, file, limits, header);
+            } finally {
+              connection.rollback();
+            }
+          }
+        });
     try {
       if (reading.get(database.timeoutSeconds(), TimeUnit.SECONDS) == 0) {
         throw DataErrors.failed(
@@ -152,13 +151,9 @@ public final class DatabaseQuery {
 
   private static boolean lacksNativeLibrary(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .anyMatch(
-            cause ->
-                cause instanceof UnsatisfiedLinkError
-                    || cause
-                        .getClass()
-                        .getName()
-                        .equals("org.sqlite.NativeLibraryNotFoundException"));
+        .anyMatch(cause ->
+            cause instanceof UnsatisfiedLinkError
+                || cause.getClass().getName().equals("org.sqlite.NativeLibraryNotFoundException"));
   }
 
   private static void cancel(@Nullable Statement statement) {

@@ -95,24 +95,23 @@ public final class NumberStyles {
   /** What is uncertain in a column, if a job reads it as numbers under this name. */
   public Optional<DataProblem> doubt(int column, String name, String jobName) {
     return Optional.ofNullable(doubts.get(column))
-        .map(
-            example -> {
-              boolean open = example.style() == NumberStyle.AMBIGUOUS;
-              return new DataProblem(
-                  open ? DataProblem.Severity.REFUSED : DataProblem.Severity.WARNING,
-                  example.file().toString(),
-                  example.line(),
-                  "%s has \"%s\"%s, which %s"
-                      .formatted(
-                          name,
-                          example.text(),
-                          open
-                              ? ""
-                              : " (read as "
-                                  + Word.of(Numeral.of(example.text()).in(example.style()))
-                                  + ")",
-                          ambiguity(example.text(), jobName)));
-            });
+        .map(example -> {
+          boolean open = example.style() == NumberStyle.AMBIGUOUS;
+          return new DataProblem(
+              open ? DataProblem.Severity.REFUSED : DataProblem.Severity.WARNING,
+              example.file().toString(),
+              example.line(),
+              "%s has \"%s\"%s, which %s"
+                  .formatted(
+                      name,
+                      example.text(),
+                      open
+                          ? ""
+                          : " (read as "
+                              + Word.of(Numeral.of(example.text()).in(example.style()))
+                              + ")",
+                      ambiguity(example.text(), jobName)));
+        });
   }
 
   public boolean dependsOnOtherRows(int column) {
@@ -122,14 +121,13 @@ public final class NumberStyles {
   /** A warning if a private job, which takes each cell by itself, would read a column otherwise. */
   public Optional<DataProblem> dependence(int column, String name, String jobName) {
     return Optional.ofNullable(dependent.get(column))
-        .map(
-            example ->
-                new DataProblem(
-                    DataProblem.Severity.WARNING,
-                    example.file().toString(),
-                    example.line(),
-                    "a private job takes no number format from other rows, and may misread \"%s\" in %s, which %s"
-                        .formatted(example.text(), name, ambiguity(example.text(), jobName))));
+        .map(example ->
+            new DataProblem(
+                DataProblem.Severity.WARNING,
+                example.file().toString(),
+                example.line(),
+                "a private job takes no number format from other rows, and may misread \"%s\" in %s, which %s"
+                    .formatted(example.text(), name, ambiguity(example.text(), jobName))));
   }
 
   /** Both meanings of an ambiguous cell, and the keys that choose. */

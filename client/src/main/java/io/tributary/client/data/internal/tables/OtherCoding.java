@@ -50,9 +50,8 @@ final class OtherCoding {
     List<String> values = feature.values();
     int[] own =
         IntStream.range(0, values.size())
-            .filter(
-                v ->
-                    !values.get(v).equals(feature.unseen()) && !values.get(v).equals(feature.gap()))
+            .filter(v ->
+                !values.get(v).equals(feature.unseen()) && !values.get(v).equals(feature.gap()))
             .toArray();
     known = IntStream.of(own).mapToObj(values::get).toList();
     absent = IntStream.of(own).filter(v -> !occurs[v]).mapToObj(values::get).toList();
@@ -129,10 +128,8 @@ final class OtherCoding {
   private boolean hasInitials() {
     return absent.stream()
         .map(Words::valueKey)
-        .anyMatch(
-            lost ->
-                unseen.keySet().stream()
-                    .anyMatch(own -> isInitial(own, lost) || isInitial(lost, own)));
+        .anyMatch(lost ->
+            unseen.keySet().stream().anyMatch(own -> isInitial(own, lost) || isInitial(lost, own)));
   }
 
   private static boolean isInitial(String letter, String word) {

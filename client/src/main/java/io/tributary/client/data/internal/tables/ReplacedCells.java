@@ -19,15 +19,13 @@ public final class ReplacedCells {
   public static List<DataProblem> warnings(String path, List<ColumnFindings> columns, long rows) {
     return Stream.of(
             counts(columns, ColumnFindings::unseenCells, ColumnFindings::commonestUnseen)
-                .map(
-                    counts ->
-                        "values that the job does not list count as other. Among %d rows, they are: %s"
-                            .formatted(rows, counts)),
+                .map(counts ->
+                    "values that the job does not list count as other. Among %d rows, they are: %s"
+                        .formatted(rows, counts)),
             counts(columns, ColumnFindings::filledCells, any -> "")
-                .map(
-                    counts ->
-                        "missing values are filled and flagged. Among %d rows, they are: %s"
-                            .formatted(rows, counts)))
+                .map(counts ->
+                    "missing values are filled and flagged. Among %d rows, they are: %s"
+                        .formatted(rows, counts)))
         .flatMap(Optional::stream)
         .map(message -> new DataProblem(DataProblem.Severity.WARNING, path, null, message))
         .toList();
@@ -48,9 +46,8 @@ public final class ReplacedCells {
     String named =
         found.stream()
             .limit(MAX_NAMED_COLUMNS)
-            .map(
-                column ->
-                    column.name() + " (" + cells.applyAsLong(column) + ")" + examples.apply(column))
+            .map(column ->
+                column.name() + " (" + cells.applyAsLong(column) + ")" + examples.apply(column))
             .collect(Collectors.joining(", "));
     return Optional.of(
         found.size() <= MAX_NAMED_COLUMNS

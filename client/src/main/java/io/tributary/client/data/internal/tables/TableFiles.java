@@ -145,11 +145,10 @@ public final class TableFiles {
     Vocabulary here = Vocabulary.ofNames(names);
     int[] order =
         first.stream()
-            .mapToInt(
-                name ->
-                    here.indexOf(name) == Vocabulary.AMBIGUOUS
-                        ? names.indexOf(name)
-                        : here.indexOf(name))
+            .mapToInt(name ->
+                here.indexOf(name) == Vocabulary.AMBIGUOUS
+                    ? names.indexOf(name)
+                    : here.indexOf(name))
             .toArray();
     if (IntStream.range(0, order.length).anyMatch(c -> order[c] < 0 && !first.get(c).isEmpty())) {
       throw new BadTextException(

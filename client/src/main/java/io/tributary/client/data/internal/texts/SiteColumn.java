@@ -43,12 +43,11 @@ public final class SiteColumn {
   /** Each site's part of what was read, if no row was bad. */
   public SortedMap<String, TextDataset> split(TextDataset all) {
     SortedMap<String, TextDataset> sites = new TreeMap<>();
-    rows.forEach(
-        (site, own) ->
-            sites.put(
-                site,
-                TextDatasets.select(
-                    all, own.build().map(row -> row < 0 ? texts + ~row : row).sorted().toArray())));
+    rows.forEach((site, own) ->
+        sites.put(
+            site,
+            TextDatasets.select(
+                all, own.build().map(row -> row < 0 ? texts + ~row : row).sorted().toArray())));
     return sites;
   }
 }

@@ -41,12 +41,11 @@ final class AnalysisRowPredictor extends RowPredictor {
         all.length,
         (from, to) ->
             IntStream.range(from, to)
-                .forEach(
-                    row ->
-                        all[row] =
-                            answer(
-                                columns.stream().mapToDouble(column -> column[row]).toArray(),
-                                notes.get(row))));
+                .forEach(row ->
+                    all[row] =
+                        answer(
+                            columns.stream().mapToDouble(column -> column[row]).toArray(),
+                            notes.get(row))));
     return List.of(all);
   }
 

@@ -39,13 +39,12 @@ public final class EntityPredictor implements Predictor<String, Prediction> {
                 .toList())
             .iterator();
     return texts.stream()
-        .<Prediction>map(
-            text ->
-                fits(text)
-                    ? entities(text, words.next())
-                    : new Prediction.Unanswered(
-                        "the text has %d characters but may have %d: cut it into parts"
-                            .formatted(text.length(), HuggingFaceTextTokenizer.MAX_TEXT)))
+        .<Prediction>map(text ->
+            fits(text)
+                ? entities(text, words.next())
+                : new Prediction.Unanswered(
+                    "the text has %d characters but may have %d: cut it into parts"
+                        .formatted(text.length(), HuggingFaceTextTokenizer.MAX_TEXT)))
         .toList();
   }
 

@@ -116,9 +116,8 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
       boolean forgot = false;
       if (chats) {
         Chat chat = model.beginChat(Optional.empty(), tools);
-        earlier.forEach(
-            turn ->
-                chat.remember(turn.getKey(), Message.of(Message.Role.ASSISTANT, turn.getValue())));
+        earlier.forEach(turn ->
+            chat.remember(turn.getKey(), Message.of(Message.Role.ASSISTANT, turn.getValue())));
         forgot = chat.makeRoom(prompt, settings.maxTokens(), model.positions());
         query = Query.answering(chat.with(prompt), schema, settings);
       }

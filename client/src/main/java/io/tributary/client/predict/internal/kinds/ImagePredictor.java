@@ -81,11 +81,8 @@ public final class ImagePredictor implements Predictor<byte[], Prediction> {
                       Preprocessing.resized(pixels, vision),
                       pixels
                           .whyBlank()
-                          .orElseGet(
-                              () ->
-                                  ImageCheck.isNearlyBlack(pixels)
-                                      ? ImageCheck.NEARLY_BLACK
-                                      : ""))));
+                          .orElseGet(() ->
+                              ImageCheck.isNearlyBlack(pixels) ? ImageCheck.NEARLY_BLACK : ""))));
     } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
       return List.of(new Prediction.Unanswered(ImageCheck.fault(name, e)));
     }

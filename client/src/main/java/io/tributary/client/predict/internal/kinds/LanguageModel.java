@@ -183,45 +183,43 @@ public final class LanguageModel implements AutoCloseable {
 
   /** Begins to answer. Equal prompts of one call draw different texts. */
   public List<Answer> start(List<Prepared> prompts) {
-    return whileOpen(
-        () -> {
-          List<Continuation> drawn = new ArrayList<>();
-          List<Answer> answers = new ArrayList<>();
-          Map<IntBuffer, Integer> occurrences = new HashMap<>();
-          for (Prepared each : prompts) {
-            int[] first = hasEncoder() ? words.start() : each.tokens;
-            GenerationSettings settings = limited(each.query, first.length);
-            BlockingQueue<Optional<String>> pieces = new LinkedBlockingQueue<>();
-            CompletableFuture<GeneratedText> result;
-            IntSupplier cached = () -> 0;
-            if (settings.choice() instanceof TokenChoice.BeamSettings) {
-              result =
-                  loop.search(each.vocabulary, Objects.toString(each.query.text(), ""), settings);
-            } else {
-              Continuation text =
-                  new Continuation(
-                      each.vocabulary,
-                      settings,
-                      first,
-                      hasEncoder() ? each.tokens : new int[0],
-                      occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
-                      piece -> pieces.add(Optional.of(piece)));
-              drawn.add(text);
-              result = text.result();
-              cached = text::reusedTokens;
-            }
-            answers.add(
-                new Answer(
-                    pieces,
-                    result,
-                    each.vocabulary instanceof ChatPrompt chat ? chat : null,
-                    each.tokens.length,
-                    cached,
-                    each.note));
-          }
-          loop.start(drawn);
-          return answers;
-        });
+    return whileOpen(() -> {
+      List<Continuation> drawn = new ArrayList<>();
+      List<Answer> answers = new ArrayList<>();
+      Map<IntBuffer, Integer> occurrences = new HashMap<>();
+      for (Prepared each : prompts) {
+        int[] first = hasEncoder() ? words.start() : each.tokens;
+        GenerationSettings settings = limited(each.query, first.length);
+        BlockingQueue<Optional<String>> pieces = new LinkedBlockingQueue<>();
+        CompletableFuture<GeneratedText> result;
+        IntSupplier cached = () -> 0;
+        if (settings.choice() instanceof TokenChoice.BeamSettings) {
+          result = loop.search(each.vocabulary, Objects.toString(each.query.text(), ""), settings);
+        } else {
+          Continuation text =
+              new Continuation(
+                  each.vocabulary,
+                  settings,
+                  first,
+                  hasEncoder() ? each.tokens : new int[0],
+                  occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
+                  piece -> pieces.add(Optional.of(piece)));
+          drawn.add(text);
+          result = text.result();
+          cached = text::reusedTokens;
+        }
+        answers.add(
+            new Answer(
+                pieces,
+                result,
+                each.vocabulary instanceof ChatPrompt chat ? chat : null,
+                each.tokens.length,
+                cached,
+                each.note));
+      }
+      loop.start(drawn);
+      return answers;
+    });
   }
 
   public Answer start(Query query) {

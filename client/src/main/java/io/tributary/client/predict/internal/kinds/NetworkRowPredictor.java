@@ -53,13 +53,12 @@ public final class NetworkRowPredictor extends RowPredictor {
     TableReading reading = read(table);
     List<double[]> values = engine.predictAll(reading.scaled(reading.usable(), features));
     return IntStream.range(0, table.rows())
-        .mapToObj(
-            row -> {
-              int at = Arrays.binarySearch(reading.usable(), row);
-              return at < 0
-                  ? new Prediction.Unanswered(reading.note(row))
-                  : outputs.of(values.get(at), reading.note(row));
-            })
+        .mapToObj(row -> {
+          int at = Arrays.binarySearch(reading.usable(), row);
+          return at < 0
+              ? new Prediction.Unanswered(reading.note(row))
+              : outputs.of(values.get(at), reading.note(row));
+        })
         .toList();
   }
 
@@ -83,16 +82,15 @@ public final class NetworkRowPredictor extends RowPredictor {
         .boxed()
         .sorted(Comparator.comparingDouble(f -> -Math.abs(moved[f])))
         .limit(EXPLAINED_COLUMNS)
-        .map(
-            f ->
-                String.format(
-                    Locale.ROOT,
-                    "%s %+.3f%s",
-                    features.get(f).name(),
-                    moved[f],
-                    features.get(f).categorical()
-                        ? ""
-                        : " against " + Word.of(features.get(f).middle())))
+        .map(f ->
+            String.format(
+                Locale.ROOT,
+                "%s %+.3f%s",
+                features.get(f).name(),
+                moved[f],
+                features.get(f).categorical()
+                    ? ""
+                    : " against " + Word.of(features.get(f).middle())))
         .collect(Collectors.joining("; "));
   }
 }

@@ -53,12 +53,11 @@ public final class PixelPredictor implements Predictor<byte[], Prediction> {
     Iterator<double[]> values =
         compute(images.stream().filter(image -> image.misfit(size).isEmpty()).toList());
     return images.stream()
-        .map(
-            image ->
-                image
-                    .misfit(size)
-                    .<Prediction>map(Prediction.Unanswered::new)
-                    .orElseGet(() -> outputs.of(values.next(), "")))
+        .map(image ->
+            image
+                .misfit(size)
+                .<Prediction>map(Prediction.Unanswered::new)
+                .orElseGet(() -> outputs.of(values.next(), "")))
         .toList();
   }
 

@@ -84,11 +84,10 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
                   Table.of(
                       columns,
                       part.stream()
-                          .map(
-                              row ->
-                                  features.stream()
-                                      .map(feature -> cell(feature, row.get(feature.name())))
-                                      .toArray(String[]::new))
+                          .map(row ->
+                              features.stream()
+                                  .map(feature -> cell(feature, row.get(feature.name())))
+                                  .toArray(String[]::new))
                           .toList()))
               .iterator();
       part.forEach(
@@ -127,10 +126,8 @@ public abstract sealed class RowPredictor implements Predictor<Map<String, ?>, P
     if (value instanceof Boolean flag
         && (!feature.categorical() || !feature.values().contains("2"))) { // 1 and 2 are no flags
       return (flag ? Stream.of("1", "yes") : Stream.of("0", "no"))
-          .filter(
-              word ->
-                  !feature.categorical()
-                      || feature.values().stream().anyMatch(word::equalsIgnoreCase))
+          .filter(word ->
+              !feature.categorical() || feature.values().stream().anyMatch(word::equalsIgnoreCase))
           .findFirst()
           .orElse(flag.toString());
     }

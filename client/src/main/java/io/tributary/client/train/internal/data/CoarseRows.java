@@ -128,11 +128,10 @@ public final class CoarseRows {
     float[] row = new float[model.inputs() + 1];
     int[] left =
         IntStream.of(kept)
-            .filter(
-                i -> {
-                  all.source().read(i, row);
-                  return IntStream.of(merging).noneMatch(f -> columns.get(f).misstates(row[f]));
-                })
+            .filter(i -> {
+              all.source().read(i, row);
+              return IntStream.of(merging).noneMatch(f -> columns.get(f).misstates(row[f]));
+            })
             .toArray();
     PersonCount remaining = new PersonCount(leastCell);
     IntStream.of(left).mapToLong(persons).forEach(remaining::add);

@@ -31,9 +31,8 @@ public final class CommonValues {
       reading(job, data)
           .map(read -> read.commonUnlisted(data.rows().toArray(), Math.max(1, leastPersons)))
           .orElse(Map.of())
-          .forEach(
-              (column, values) ->
-                  common.put(column, values.stream().limit(MAX_VALUES).sorted().toList()));
+          .forEach((column, values) ->
+              common.put(column, values.stream().limit(MAX_VALUES).sorted().toList()));
       return common;
     } catch (UserErrorException toldByTheCheck) {
       return new TreeMap<>();

@@ -48,10 +48,9 @@ final class ConversationData extends TextData {
     RandomGenerator unused = new SplittableRandom(0);
     examples
         .training(job.data().heldOutShare(), job.seed())
-        .forEach(
-            row ->
-                examples.fill(
-                    row, true, unused, one, () -> action.accept(one, persons.applyAsLong(row))));
+        .forEach(row ->
+            examples.fill(
+                row, true, unused, one, () -> action.accept(one, persons.applyAsLong(row))));
   }
 
   /** The released JSON of a comparison calls these records texts. */

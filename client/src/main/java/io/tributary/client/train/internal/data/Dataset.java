@@ -155,13 +155,11 @@ public abstract class Dataset {
                   identities(), data.images().isPresent() ? persons() : LongStream.empty())
               .forEachOrdered(each -> sha256.update(word.putLong(0, each).array()));
           data.images()
-              .ifPresent(
-                  all ->
-                      IntStream.range(0, all.count())
-                          .forEach(
-                              image ->
-                                  sha256.update(
-                                      (all.label(image) + "\0").getBytes(StandardCharsets.UTF_8))));
+              .ifPresent(all ->
+                  IntStream.range(0, all.count())
+                      .forEach(image ->
+                          sha256.update(
+                              (all.label(image) + "\0").getBytes(StandardCharsets.UTF_8))));
           return Sha256.hex(sha256);
         });
   }

@@ -56,10 +56,9 @@ public record LabelClass(Supplier<String> name, List<Integer> records) {
     Collection<List<Integer>> byValue = grouped(rows, value).values();
     Collection<List<Integer>> classes = numeric ? tenths(byValue) : byValue;
     return classes.stream()
-        .map(
-            own ->
-                new LabelClass(
-                    () -> ends(own, label).distinct().collect(Collectors.joining(" to ")), own))
+        .map(own ->
+            new LabelClass(
+                () -> ends(own, label).distinct().collect(Collectors.joining(" to ")), own))
         .toList();
   }
 

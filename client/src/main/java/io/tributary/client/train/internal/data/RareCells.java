@@ -121,12 +121,11 @@ abstract sealed class RareCells {
         exceptions.put(value + 0f, earlier);
       }
       all.add(person);
-      exceptions.forEach(
-          (candidate, others) -> {
-            if (candidate != value) {
-              others.add(person);
-            }
-          });
+      exceptions.forEach((candidate, others) -> {
+        if (candidate != value) {
+          others.add(person);
+        }
+      });
       exceptions.values().removeIf(PersonCount::isEnough);
     }
 

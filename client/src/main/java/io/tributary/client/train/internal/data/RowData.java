@@ -258,11 +258,10 @@ public class RowData extends Dataset {
   private IntStream labels(ScaledRows rows) {
     float[] row = new float[model().inputs() + 1];
     return IntStream.range(0, rows.count())
-        .map(
-            index -> {
-              rows.source().read(index, row);
-              return (int) row[row.length - 1];
-            });
+        .map(index -> {
+          rows.source().read(index, row);
+          return (int) row[row.length - 1];
+        });
   }
 
   @Override

@@ -134,11 +134,10 @@ abstract class SequenceData extends Dataset {
   private IntStream labels(Examples examples) {
     TokenBatch one = TokenBatch.of(model, 1);
     return IntStream.range(0, examples.count())
-        .map(
-            index -> {
-              one.clear();
-              examples.fill(index, one, 0);
-              return one.target(0);
-            });
+        .map(index -> {
+          one.clear();
+          examples.fill(index, one, 0);
+          return one.target(0);
+        });
   }
 }

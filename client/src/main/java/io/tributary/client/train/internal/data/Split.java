@@ -355,9 +355,8 @@ public sealed interface Split {
           UnitedExamples.of(examples, second.examples),
           action -> {
             records.forEach(action);
-            second.records.forEach(
-                (one, person) ->
-                    action.accept(one, CounterRandom.deriveSeed(person, trainingCount())));
+            second.records.forEach((one, person) ->
+                action.accept(one, CounterRandom.deriveSeed(person, trainingCount())));
           });
     }
   }

@@ -93,12 +93,11 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
 
     assertThat(shown(source)).isEqualTo(expected);
     new PromptRows(source, warning -> {})
-        .forEach(
-            row ->
-                assertThat(row.messages())
-                    .last()
-                    .extracting(Message::role)
-                    .isEqualTo(Message.Role.USER));
+        .forEach(row ->
+            assertThat(row.messages())
+                .last()
+                .extracting(Message::role)
+                .isEqualTo(Message.Role.USER));
     assertThat(DataReader.read(source, DataLimits.standard()).problems())
         .anySatisfy(warning -> assertThat(warning.message()).contains("are not used"));
   }
@@ -111,11 +110,10 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
                 Kinds.with(
                     source, "chat", new ChatColumns(null, List.of("frage"), "antwort", null))))
         .isEqualTo("User: Wie bitte?~~Assistant:[[ So.<end>]]");
-    assertThatThrownBy(
-            () ->
-                shown(
-                    Kinds.with(
-                        source, "chat", new ChatColumns(null, List.of("frage"), "antwrt", null))))
+    assertThatThrownBy(() ->
+            shown(
+                Kinds.with(
+                    source, "chat", new ChatColumns(null, List.of("frage"), "antwrt", null))))
         .hasMessageContaining("did you mean antwort?");
   }
 
@@ -151,11 +149,10 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
   void aBadRowIsNamedByItsLine(String row, String problem) throws IOException {
     assertThat(DataReader.read(file("a.jsonl", GOOD + "~" + row), DataLimits.standard()).problems())
         .singleElement()
-        .satisfies(
-            found -> {
-              assertThat(found.line()).isEqualTo(2);
-              assertThat(found.toString()).contains(problem);
-            });
+        .satisfies(found -> {
+          assertThat(found.line()).isEqualTo(2);
+          assertThat(found.toString()).contains(problem);
+        });
   }
 
   @Test

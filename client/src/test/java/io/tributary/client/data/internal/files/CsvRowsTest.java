@@ -177,16 +177,12 @@ final class CsvRowsTest {
   @Test
   void boundsHoldOnRowsColumnsLabelsAndProblems() {
     DataLimits limits = small(20, 1_000, 3);
-    assertThatThrownBy(
-            () ->
-                DataReader.read(
-                    csv(write("body,kind\n" + "a,x\n".repeat(21)), "body", "kind"), limits))
+    assertThatThrownBy(() ->
+            DataReader.read(csv(write("body,kind\n" + "a,x\n".repeat(21)), "body", "kind"), limits))
         .hasMessageContaining("more than 20 texts");
-    assertThatThrownBy(
-            () ->
-                DataReader.read(
-                    csv(write("body,kind\na,p\na,q\na,r\na,s\na,t\na,u\n"), "body", "kind"),
-                    limits))
+    assertThatThrownBy(() ->
+            DataReader.read(
+                csv(write("body,kind\na,p\na,q\na,r\na,s\na,t\na,u\n"), "body", "kind"), limits))
         .hasMessageContaining("more than 5 different labels")
         .hasMessageContaining("is data.label the right column?");
     DataReading wide = DataReader.read(csv(write("a,b,c,d,e,f,g,h,i,j,k\n"), "a", null), limits);

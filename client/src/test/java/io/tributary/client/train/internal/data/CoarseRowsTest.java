@@ -54,16 +54,15 @@ class CoarseRowsTest {
     double skew = 1 + 8 * random.nextDouble();
     boolean whole = random.nextBoolean();
     return IntStream.range(0, 21 + random.nextInt(150))
-        .mapToObj(
-            any -> {
-              double x = centre + random.nextGaussian();
-              return new float[] {
-                random.nextDouble() < missing ? Pieces.MISSING : (float) (whole ? Math.rint(x) : x),
-                (float) Math.floor(4 * Math.pow(random.nextDouble(), skew)),
-                random.nextDouble() < missing ? random.nextFloat() : 0,
-                (float) Math.floor(3 * Math.pow(random.nextDouble(), skew))
-              };
-            })
+        .mapToObj(any -> {
+          double x = centre + random.nextGaussian();
+          return new float[] {
+            random.nextDouble() < missing ? Pieces.MISSING : (float) (whole ? Math.rint(x) : x),
+            (float) Math.floor(4 * Math.pow(random.nextDouble(), skew)),
+            random.nextDouble() < missing ? random.nextFloat() : 0,
+            (float) Math.floor(3 * Math.pow(random.nextDouble(), skew))
+          };
+        })
         .toList();
   }
 

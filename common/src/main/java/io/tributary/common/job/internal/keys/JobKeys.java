@@ -46,11 +46,10 @@ public final class JobKeys {
   /** Names every value that is no group. */
   public static Stream<String> names(JsonNode keys) {
     return keys.properties().stream()
-        .flatMap(
-            each ->
-                each.getValue().isObject()
-                    ? names(each.getValue()).map(inner -> each.getKey() + "." + inner)
-                    : Stream.of(each.getKey()));
+        .flatMap(each ->
+            each.getValue().isObject()
+                ? names(each.getValue()).map(inner -> each.getKey() + "." + inner)
+                : Stream.of(each.getKey()));
   }
 
   /** Whether the keys are those of a whole job, as {@code --print-config} writes it. */
@@ -68,12 +67,11 @@ public final class JobKeys {
         .map(Map.Entry::getKey)
         .distinct()
         .filter(name -> !from.path(name).equals(to.path(name)))
-        .flatMap(
-            name ->
-                to.path(name).isObject() && !to.path(name).isEmpty()
-                    ? differences(from.path(name), to.path(name)).stream()
-                        .map(inner -> name + "." + inner)
-                    : Stream.of(name))
+        .flatMap(name ->
+            to.path(name).isObject() && !to.path(name).isEmpty()
+                ? differences(from.path(name), to.path(name)).stream()
+                    .map(inner -> name + "." + inner)
+                : Stream.of(name))
         .toList();
   }
 
@@ -129,25 +127,24 @@ public final class JobKeys {
 
   /** Sets values, each given as YAML. Errors name the option that has asked for them. */
   public static void set(ObjectNode keys, String option, Map<String, String> values) {
-    values.forEach(
-        (key, yaml) -> {
-          String[] path = path(option, key);
-          JsonNode value =
-              YamlTree.read(
-                  yaml.getBytes(StandardCharsets.UTF_8), option + " " + key, JobSpec.class, path);
-          if (key.startsWith("schedule.")) {
-            expandSchedule(keys);
-          }
-          ObjectNode group = keys;
-          for (String name : List.of(path).subList(0, path.length - 1)) {
-            if (group.hasNonNull(name) && !group.get(name).isObject()) {
-              throw UserErrorException.usage(
-                  "%s %s: %s is a value, not a group of keys".formatted(option, key, name));
-            }
-            group = group.withObjectProperty(name);
-          }
-          group.set(path[path.length - 1], value);
-        });
+    values.forEach((key, yaml) -> {
+      String[] path = path(option, key);
+      JsonNode value =
+          YamlTree.read(
+              yaml.getBytes(StandardCharsets.UTF_8), option + " " + key, JobSpec.class, path);
+      if (key.startsWith("schedule.")) {
+        expandSchedule(keys);
+      }
+      ObjectNode group = keys;
+      for (String name : List.of(path).subList(0, path.length - 1)) {
+        if (group.hasNonNull(name) && !group.get(name).isObject()) {
+          throw UserErrorException.usage(
+              "%s %s: %s is a value, not a group of keys".formatted(option, key, name));
+        }
+        group = group.withObjectProperty(name);
+      }
+      group.set(path[path.length - 1], value);
+    });
   }
 
   /** {@code schedule: balanced} is short for a group with that name. */

@@ -79,14 +79,13 @@ public final class DecodingLoop implements AutoCloseable {
 
   /** Admits texts together, so that their steps do not depend on the timing of threads. */
   public void start(List<Continuation> texts) {
-    thread.execute(
-        () -> {
-          boolean idle = running.isEmpty() && waiting.isEmpty();
-          waiting.addAll(texts);
-          if (idle) {
-            step();
-          }
-        });
+    thread.execute(() -> {
+      boolean idle = running.isEmpty() && waiting.isEmpty();
+      waiting.addAll(texts);
+      if (idle) {
+        step();
+      }
+    });
   }
 
   /** Continues one prompt by beam search. The other texts pause for it. */

@@ -46,14 +46,13 @@ final class RestartedBatch implements RunningBatch {
     this.parameters = parameters;
     this.positions = positions;
     this.engines =
-        new KeptEngine(
-            (model, weights, sequences) -> {
-              DecodingEngine opened = engines.open(model, weights, sequences);
-              if (opened instanceof TorchDecoder torch) {
-                maxPositions = torch.maxPositions();
-              }
-              return opened;
-            });
+        new KeptEngine((model, weights, sequences) -> {
+          DecodingEngine opened = engines.open(model, weights, sequences);
+          if (opened instanceof TorchDecoder torch) {
+            maxPositions = torch.maxPositions();
+          }
+          return opened;
+        });
     if (config instanceof TransformerConfig tuned
         && tuned.base() != null
         && LocalTorch.computes(tuned)) {

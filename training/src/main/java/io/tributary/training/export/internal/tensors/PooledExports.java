@@ -84,14 +84,13 @@ public final class PooledExports {
     return new TreeMap<>(file.tensors())
         .entrySet().stream()
             .filter(each -> each.getValue().type().readable())
-            .map(
-                each ->
-                    new ExportTensor(
-                        each.getKey(),
-                        each.getValue().shape().stream().map(Math::toIntExact).toList(),
-                        (row, into) ->
-                            file.readValues(
-                                each.getKey(), (long) row * into.length, into, into.length)))
+            .map(each ->
+                new ExportTensor(
+                    each.getKey(),
+                    each.getValue().shape().stream().map(Math::toIntExact).toList(),
+                    (row, into) ->
+                        file.readValues(
+                            each.getKey(), (long) row * into.length, into, into.length)))
             .toList();
   }
 
@@ -102,11 +101,10 @@ public final class PooledExports {
     float[] expected = new float[one.columns()];
     float[] found = new float[one.columns()];
     return IntStream.range(0, one.rows())
-        .allMatch(
-            row -> {
-              one.source().read(row, expected);
-              other.source().read(row, found);
-              return Arrays.equals(expected, found);
-            });
+        .allMatch(row -> {
+          one.source().read(row, expected);
+          other.source().read(row, found);
+          return Arrays.equals(expected, found);
+        });
   }
 }

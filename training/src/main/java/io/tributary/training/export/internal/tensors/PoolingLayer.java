@@ -145,11 +145,10 @@ public final class PoolingLayer {
     HeadRules.Pooling pooling = model.head().pooling();
     Names names =
         Names.of(modelType)
-            .orElseThrow(
-                () ->
-                    UserErrorException.usage(
-                        "model.head.pooling is %s, which transformers' classifier of %s cannot compute: use the model with `tributary predict`, or train it with pooling family"
-                            .formatted(pooling, modelType)));
+            .orElseThrow(() ->
+                UserErrorException.usage(
+                    "model.head.pooling is %s, which transformers' classifier of %s cannot compute: use the model with `tributary predict`, or train it with pooling family"
+                        .formatted(pooling, modelType)));
     if (names == Names.MPNET && pooling == HeadRules.Pooling.MEAN && type != WeightType.F32) {
       throw UserErrorException.usage(
           "the mean pooling of mpnet does not fit into f16: export as f32");

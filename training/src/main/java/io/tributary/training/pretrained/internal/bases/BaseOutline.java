@@ -58,12 +58,11 @@ public final class BaseOutline {
   public static Optional<BaseOutline> of(BaseModel base) {
     return BaseFiles.findUnverified(base)
         .map(SourceFiles::packedIn)
-        .map(
-            files ->
-                new BaseOutline(
-                    files.json(SourceFiles.CONFIG),
-                    files.json(SourceFiles.PROCESSOR),
-                    Optional.of(StoredTypes.in(files))));
+        .map(files ->
+            new BaseOutline(
+                files.json(SourceFiles.CONFIG),
+                files.json(SourceFiles.PROCESSOR),
+                Optional.of(StoredTypes.in(files))));
   }
 
   /** Its {@code config.json}. */
@@ -122,12 +121,11 @@ public final class BaseOutline {
     String stated = config.text(config.has("dtype") ? "dtype" : "torch_dtype");
     return inHeaders
         .map(counted -> counted.scaledTo(values))
-        .orElseGet(
-            () ->
-                switch (stated) {
-                  case "bfloat16" -> new StoredTypes(0, 0, values);
-                  case "float16" -> new StoredTypes(0, values, 0);
-                  default -> new StoredTypes(values, 0, 0);
-                });
+        .orElseGet(() ->
+            switch (stated) {
+              case "bfloat16" -> new StoredTypes(0, 0, values);
+              case "float16" -> new StoredTypes(0, values, 0);
+              default -> new StoredTypes(values, 0, 0);
+            });
   }
 }

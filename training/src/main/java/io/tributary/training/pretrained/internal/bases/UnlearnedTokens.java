@@ -37,21 +37,20 @@ public final class UnlearnedTokens {
     Set<Integer> found = new TreeSet<>();
     try (TensorFile file = SourceFiles.packedIn(BaseFiles.locate(model.base())).tensors()) {
       file.tensors()
-          .forEach(
-              (name, tensor) -> {
-                // By shape, because each architecture has its own names.
-                if (tensor.type().readable()
-                    && tensor.shape().size() == 2
-                    && tensor.shape().get(0) == model.vocabularySize()) {
-                  found.addAll(
-                      withTwin(
-                          candidates,
-                          file,
-                          name,
-                          model.vocabularySize(),
-                          Math.toIntExact(tensor.shape().get(1))));
-                }
-              });
+          .forEach((name, tensor) -> {
+            // By shape, because each architecture has its own names.
+            if (tensor.type().readable()
+                && tensor.shape().size() == 2
+                && tensor.shape().get(0) == model.vocabularySize()) {
+              found.addAll(
+                  withTwin(
+                      candidates,
+                      file,
+                      name,
+                      model.vocabularySize(),
+                      Math.toIntExact(tensor.shape().get(1))));
+            }
+          });
     }
     return List.copyOf(found);
   }

@@ -82,13 +82,12 @@ public final class LlamaKind implements ModelKind {
     config
         .keys()
         .fieldNames()
-        .forEachRemaining(
-            key -> {
-              if (key.matches(
-                  "mamba_.*|.*expert.*|router_.*|time_step_.*|layer_types|position_embedding_type")) {
-                boolean unusedButRead = config.has(key);
-              }
-            });
+        .forEachRemaining(key -> {
+          if (key.matches(
+              "mamba_.*|.*expert.*|router_.*|time_step_.*|layer_types|position_embedding_type")) {
+            boolean unusedButRead = config.has(key);
+          }
+        });
   }
 
   /** Qwen states a window that it does not use. */

@@ -34,10 +34,9 @@ public final class PartList implements TensorMapping {
         .filter(tensor -> List.of(1, 2).contains(tensor.getValue().shape().size()))
         .map(Map.Entry::getKey)
         .filter(name -> !ignored.contains(name))
-        .filter(
-            name ->
-                parts.stream()
-                    .noneMatch(part -> part.theirs().equals(name) && model.isInBase(part.ours())))
+        .filter(name ->
+            parts.stream()
+                .noneMatch(part -> part.theirs().equals(name) && model.isInBase(part.ours())))
         .toList();
   }
 

@@ -237,11 +237,10 @@ public final class SafetensorsFile {
 
   private void requireCovered(Map<String, StoredTensor> tensors) {
     List<StoredTensor> inOrder = new ArrayList<>(tensors.values());
-    inOrder.sort(
-        (a, b) ->
-            a.offset() != b.offset()
-                ? Long.compare(a.offset(), b.offset())
-                : Long.compare(a.size(), b.size())); // empty ones first
+    inOrder.sort((a, b) ->
+        a.offset() != b.offset()
+            ? Long.compare(a.offset(), b.offset())
+            : Long.compare(a.size(), b.size())); // empty ones first
     long end = dataStart;
     for (StoredTensor tensor : inOrder) {
       expect(

@@ -116,10 +116,9 @@ public final class SourceFiles {
 
   private void requireSize(long bytes) {
     BaseModel.objectionToSize("the model in " + place, bytes)
-        .ifPresent(
-            why -> {
-              throw UserErrorException.usage(why);
-            });
+        .ifPresent(why -> {
+          throw UserErrorException.usage(why);
+        });
   }
 
   public static SourceFiles ofAnySize(Path directory) {
@@ -382,13 +381,12 @@ public final class SourceFiles {
   /** Equal as long as no file is changed. */
   public String fingerprint() {
     return slices.values().stream()
-        .map(
-            slice ->
-                slice.file().toAbsolutePath()
-                    + " "
-                    + slice.bytes()
-                    + " "
-                    + slice.file().toFile().lastModified())
+        .map(slice ->
+            slice.file().toAbsolutePath()
+                + " "
+                + slice.bytes()
+                + " "
+                + slice.file().toFile().lastModified())
         .toList()
         .toString();
   }

@@ -30,16 +30,14 @@ public final class StatedTokens {
   public static List<Integer> ids(SourceFiles files, TokenizerFile tokenizer, String role) {
     List<Integer> ids = new ArrayList<>();
     text(files, role)
-        .ifPresent(
-            text ->
-                tokenizer
-                    .added()
-                    .forEach(
-                        (id, token) -> {
-                          if (token.equals(text)) {
-                            ids.add(id);
-                          }
-                        }));
+        .ifPresent(text ->
+            tokenizer
+                .added()
+                .forEach((id, token) -> {
+                  if (token.equals(text)) {
+                    ids.add(id);
+                  }
+                }));
     for (String name : List.of("generation_config.json", SourceFiles.CONFIG)) {
       JsonNode stated = files.json(name).keys().path(role + "_token_id");
       (stated.isArray() ? stated.valueStream() : Stream.of(stated))

@@ -48,13 +48,12 @@ public final class TensorFile implements AutoCloseable {
   void add(TensorFile shard) {
     channels.addAll(shard.channels);
     channelOf.putAll(shard.channelOf);
-    shard.tensors.forEach(
-        (name, tensor) -> {
-          if (tensors.put(name, tensor) != null) {
-            throw Malformed.file(
-                shard.path, "tensor " + Malformed.shown(name) + " is in another shard too");
-          }
-        });
+    shard.tensors.forEach((name, tensor) -> {
+      if (tensors.put(name, tensor) != null) {
+        throw Malformed.file(
+            shard.path, "tensor " + Malformed.shown(name) + " is in another shard too");
+      }
+    });
   }
 
   /** From now on a tensor has another name. */

@@ -165,19 +165,18 @@ final class TorchObjects {
       throw refused("has more than " + SafetensorsFile.MAX_TENSORS + " entries");
     }
     Map<String, Tensor> tensors = new LinkedHashMap<>();
-    dictionary.entries.forEach(
-        (name, entry) -> {
-          if (!(entry instanceof Tensor tensor)) {
-            throw Malformed.unsupported(
-                path,
-                "its entry %s is no tensor, so this may be the checkpoint of a training run: save the model's state_dict() alone"
-                    .formatted(Malformed.shown(name)));
-          }
-          expect(
-              name.length() <= MAX_NAME && !name.equals(SafetensorsFile.METADATA),
-              "a tensor's name is reserved, or has more than " + MAX_NAME + " characters");
-          tensors.put(name, tensor);
-        });
+    dictionary.entries.forEach((name, entry) -> {
+      if (!(entry instanceof Tensor tensor)) {
+        throw Malformed.unsupported(
+            path,
+            "its entry %s is no tensor, so this may be the checkpoint of a training run: save the model's state_dict() alone"
+                .formatted(Malformed.shown(name)));
+      }
+      expect(
+          name.length() <= MAX_NAME && !name.equals(SafetensorsFile.METADATA),
+          "a tensor's name is reserved, or has more than " + MAX_NAME + " characters");
+      tensors.put(name, tensor);
+    });
     return tensors;
   }
 

@@ -99,9 +99,8 @@ public final class StoredHeads {
         ModelTensors.gain(ModelTensors.HEAD_NORM));
     to.layout()
         .find(ModelTensors.bias(ModelTensors.HEAD_NORM))
-        .ifPresent(
-            bias ->
-                to.vector(either(masked.norm() + ".beta", masked.norm() + ".bias"), bias.name()));
+        .ifPresent(bias ->
+            to.vector(either(masked.norm() + ".beta", masked.norm() + ".bias"), bias.name()));
     String outer = masked.bias() + ".bias";
     String inner = names.vocabulary() + ".bias";
     to.vector(

@@ -43,19 +43,17 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
       boolean matchesByName) {
     TaskHead chosen = choose(kind, wanted, trained, encoder);
     trained
-        .filter(
-            own ->
-                !own.equals(chosen)
-                    && !chosen.kind.languageModel()
-                    && !own.isOfPretraining()
-                    && !(matchesByName && chosen.continues(own))
-                    && REPLACED.add(List.of(own, chosen)))
-        .ifPresent(
-            own ->
-                LOG.warn(
-                    "the checkpoint's trained head does {} but the job asks for {}, so a new head starts from chance. To keep the trained one, state its classes, and map the sites' labels by data.labels",
-                    own.shown(),
-                    chosen.shown()));
+        .filter(own ->
+            !own.equals(chosen)
+                && !chosen.kind.languageModel()
+                && !own.isOfPretraining()
+                && !(matchesByName && chosen.continues(own))
+                && REPLACED.add(List.of(own, chosen)))
+        .ifPresent(own ->
+            LOG.warn(
+                "the checkpoint's trained head does {} but the job asks for {}, so a new head starts from chance. To keep the trained one, state its classes, and map the sites' labels by data.labels",
+                own.shown(),
+                chosen.shown()));
     return chosen;
   }
 

@@ -169,12 +169,9 @@ class RunningBatchTest {
     int[] system = tokens(random, 10);
     List<Scripted> texts =
         IntStream.range(0, 8)
-            .mapToObj(
-                i ->
-                    new Scripted(
-                        joined(system, new int[] {i, i}),
-                        tokens(random, 4),
-                        tuned.vocabularySize()))
+            .mapToObj(i ->
+                new Scripted(
+                    joined(system, new int[] {i, i}), tokens(random, 4), tuned.vocabularySize()))
             .toList();
     try (RunningBatch batch = new PrefixCachedBatch(tuned, weights)) {
       texts.forEach(batch::add);
