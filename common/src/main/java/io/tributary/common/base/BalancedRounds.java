@@ -6,6 +6,7 @@ import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.Objective;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -44,7 +45,7 @@ public final class BalancedRounds {
 
   /** Whether a job has the schedule. */
   public static boolean areIn(JobSpec job) {
-    return job.schedule() != null;
+    return job.method() == Method.BALANCED_ROUNDS;
   }
 
   /**
@@ -52,7 +53,7 @@ public final class BalancedRounds {
    * follows from that, and must not change.
    */
   public static boolean wereIn(JobSpec job) {
-    return areIn(job)
+    return job.method() == Method.BALANCED_ROUNDS
         || (job.objective() == Objective.LANGUAGE_MODEL
             && TunedDefaults.spreadsPasses(job)
             && job.aggregation().equals(MEAN)
@@ -106,7 +107,8 @@ public final class BalancedRounds {
 
   /** Returns a job with the server's rate for another quorum, if it has the default for its own. */
   public static JobSpec withRateFor(JobSpec job, int quorum) {
-    return areIn(job) && job.server().equals(server(job.round().quorum()))
+    return job.method() == Method.BALANCED_ROUNDS
+            && job.server().equals(server(job.round().quorum()))
         ? job.withServer(server(quorum))
         : job;
   }

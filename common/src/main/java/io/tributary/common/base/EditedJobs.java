@@ -48,7 +48,7 @@ public final class EditedJobs {
     }
     int sites = keys.path("sites").size();
     int cohort = before.round().cohort();
-    boolean tookAll = before.analysis() != null || cohort == before.namedSites().size();
+    boolean tookAll = before.method().isAnalysis() || cohort == before.namedSites().size();
     if (sites > 0 && (tookAll || cohort > sites) && keys.get("round") instanceof ObjectNode round) {
       round.put("cohort", sites);
       if (!set.contains(Submission.QUORUM)

@@ -50,7 +50,7 @@ public final class ExplainedYaml {
     JobMethod.name(job).ifPresent(name -> yaml.out.append("# method: " + name + "\n"));
 
     JobMethod.warnings(stated, job).forEach(line -> yaml.out.append("# warning: " + line + "\n"));
-    if (job.keep() == null && job.rounds() > 0 && job.analysis() == null) {
+    if (job.keep() == null && job.rounds() > 0 && !job.method().isAnalysis()) {
       yaml.out.append(
           job.protectsRecords()
               ? "# The job keeps its last round, because noise would decide which is best.\n"

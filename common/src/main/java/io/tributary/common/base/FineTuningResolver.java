@@ -3,7 +3,6 @@ package io.tributary.common.base;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
@@ -32,12 +31,14 @@ final class FineTuningResolver {
   private final Pretrained checkpoint;
   private final ObjectNode job;
   private final Map<String, String> reasons = new HashMap<>();
+  private final FilledKeys filled;
 
   private FineTuningResolver(StatedJob stated) {
     this.stated = stated;
     this.asked = stated.unresolved().orElseThrow();
     this.checkpoint = FineTuningDefaults.checkpoint(stated);
     this.job = asked.keys.deepCopy();
+    this.filled = new FilledKeys(job, reasons);
   }
 
   static StatedJob.Resolved resolve(StatedJob stated, IntSupplier sites) {
@@ -58,11 +59,11 @@ final class FineTuningResolver {
     }
     StatedJob.Resolved solved =
         new FineTuningResolver(stated).resolve(trained.job().round()::cohort, true);
-    if (stated.asksForSolvedHead() && !Exchanges.areIn(solved.job())) {
+    if (stated.asksForSolvedHead() && !solved.job().method().solvesHead()) {
       throw new IllegalArgumentException(HeadObstacles.refusal(solved.job()));
     }
 
-    return Exchanges.areIn(solved.job()) ? solved : trained;
+    return solved.job().method().solvesHead() ? solved : trained;
   }
 
   private StatedJob.Resolved resolve(IntSupplier sites, boolean solvesHead) {
@@ -88,14 +89,11 @@ final class FineTuningResolver {
     TransformerConfig model =
         checkpoint.pooledBy(
             pooling == null ? FineTuningDefaults.pooling(stated, checkpoint) : pooling);
-    FineTuningDefaults defaults = new FineTuningDefaults(stated, job, model, reasons);
+    FineTuningDefaults defaults = new FineTuningDefaults(stated, filled, model);
     if (model.base().vision() != null) {
       requireNoStatedSize();
     }
-    if (solvesHead && stated.isPrivate()) {
-      defaults.fillUnderNoisyHead();
-    }
-    defaults.fillModel(checkpoint.tokens());
+    defaults.fillModel(checkpoint.tokens(), solvesHead);
     addModel(TextWindows.with(TextWindows.withPrefix(model, null), null), pooling);
     Integer window = asked.statedHead.window();
     if (window == null) {
@@ -103,12 +101,12 @@ final class FineTuningResolver {
     } else if (window > 0) {
       addWindow(window);
     }
-    fill("model.head.prefix", asked.statedHead.prefix(), "stated");
+    filled.fill("model.head.prefix", asked.statedHead.prefix(), "stated");
     defaults.fillPrefix();
     defaults.fillRounds(sites);
     defaults.fillTraining(solvesHead, checkpoint.classes());
     defaults.fillLast(JobKeys.job(job, stated.source()), checkpoint);
-    fill("local.head", solvesHead ? "solved" : null, "default for a new head");
+    filled.fill("local.head", solvesHead ? "solved" : null, "default for a new head");
     if (solvesHead && stated.isPrivate()) {
       job.withObjectProperty("local").put("head", "noisy");
     } else if (solvesHead && stated.continuesHead()) {
@@ -125,11 +123,11 @@ final class FineTuningResolver {
     TransformerConfig start = stated.start();
     if (stated.continuedWeights() != null && start != null) {
       String why = "as in the model of model.from";
-      fill("model.initial-weights", stated.continuedWeights(), why);
+      filled.fill("model.initial-weights", stated.continuedWeights(), why);
       if (start.tuning().kind() != TuningRules.Kind.HEAD_ONLY) {
         JobKeys.of(start.tuning())
             .properties()
-            .forEach(key -> fill("model.tuning." + key.getKey(), key.getValue(), why));
+            .forEach(key -> filled.fill("model.tuning." + key.getKey(), key.getValue(), why));
       }
     }
   }
@@ -139,11 +137,11 @@ final class FineTuningResolver {
     String why = "as in model.initial-weights";
 
     if (job.at("/model/tuning/kind").asText("lora").equals(start.tuning().kind().toString())) {
-      fill(
+      filled.fill(
           "model.tuning.tokens",
           stated.states("model.tuning.tokens") ? null : start.tuning().tokens(),
           why);
-      fill(
+      filled.fill(
           "model.tuning.freeze-a",
           start.tuning().kind() == TuningRules.Kind.LORA ? start.tuning().freezesA() : null,
           why);
@@ -151,12 +149,12 @@ final class FineTuningResolver {
     if (start.head().languageModel()
         && start.head().window() != null
         && start.layout().find(ModelTensors.POSITION_EMBEDDING).isPresent()) {
-      fill("model.context-length", start.contextLength(), why);
+      filled.fill("model.context-length", start.contextLength(), why);
     }
     VisionRules.of(start)
         .ifPresent(vision -> {
-          fill("data.whole-image", vision.wholeImage(), why);
-          fill("data.window", vision.window(), why);
+          filled.fill("data.whole-image", vision.wholeImage(), why);
+          filled.fill("data.window", vision.window(), why);
         });
   }
 
@@ -178,12 +176,12 @@ final class FineTuningResolver {
       }
       keys.withObjectProperty("head").put("pooling", pooling.toString());
     }
-    fill("model.head.prior", asked.statedHead.prior(), "stated");
+    filled.fill("model.head.prior", asked.statedHead.prior(), "stated");
     TaskKeys.moveIntoHead(job, model, stated.source());
     ImageKeys.moveIntoBase(job, stated.source());
     List<String> answers = checkpoint.classes();
     if (asked.classes() == null) {
-      fill("data.classes", answers, "from the checkpoint");
+      filled.fill("data.classes", answers, "from the checkpoint");
     } else if (answers != null && !answers.equals(asked.classes())) {
       orderClasses(job.withObjectProperty("data"), answers);
     }
@@ -196,7 +194,7 @@ final class FineTuningResolver {
           "model.head.window is %d but the model reads at most %d tokens at once: lower it"
               .formatted(window, context));
     }
-    fill("model.head.window", window, "stated");
+    filled.fill("model.head.window", window, "stated");
   }
 
   private void replaceTokensByIds() {
@@ -245,11 +243,5 @@ final class FineTuningResolver {
             .toList();
     (data.path("label").hasNonNull("classes") ? data.withObjectProperty("label") : data)
         .set("classes", Json.MAPPER.valueToTree(ordered));
-  }
-
-  private void fill(String key, @Nullable Object value, String why) {
-    if (value != null && JobKeys.fill(job, key, value)) {
-      reasons.put(key, why);
-    }
   }
 }

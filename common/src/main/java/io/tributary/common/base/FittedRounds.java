@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.TuningRules;
 import java.util.Objects;
@@ -54,7 +55,7 @@ public final class FittedRounds {
 
   /** Whether it has many short rounds, as {@link #withRounds} gives them. */
   public static boolean isFitted(JobSpec job) {
-    if (job.schedule() != null) {
+    if (job.method() == Method.BALANCED_ROUNDS) {
       return job.rounds() > BalancedRounds.ROUNDS && !job.evaluates(1);
     }
     return TunedDefaults.spreadsPasses(job) && job.local().steps() == 1;
@@ -87,7 +88,9 @@ public final class FittedRounds {
 
   /** A second pass over so many texts would cost a language model hours or days. */
   private static int fittedPasses(StatedJob stated, JobSpec job) {
-    return BalancedRounds.areIn(job) && !stated.states("schedule.passes") ? 1 : passes(job);
+    return job.method() == Method.BALANCED_ROUNDS && !stated.states("schedule.passes")
+        ? 1
+        : passes(job);
   }
 
   /**
@@ -100,7 +103,9 @@ public final class FittedRounds {
     }
     int passes = fittedPasses(stated, job);
     int steps =
-        BalancedRounds.areIn(job) ? Math.max(1, BalancedRounds.SMALL_SITE_STEPS / rounds) : 1;
+        job.method() == Method.BALANCED_ROUNDS
+            ? Math.max(1, BalancedRounds.SMALL_SITE_STEPS / rounds)
+            : 1;
     ObjectNode keys =
         JobKeys.of(
             job.withLocal(

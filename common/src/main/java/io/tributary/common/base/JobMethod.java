@@ -8,10 +8,10 @@ import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.JobNoise;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
@@ -28,7 +28,7 @@ public final class JobMethod {
 
   private JobMethod() {}
 
-  /** How a job comes to its result. */
+  /** The word that a plan has for a method. */
   public enum Kind {
     ANALYSIS,
     EVALUATION,
@@ -40,22 +40,26 @@ public final class JobMethod {
   }
 
   public static Kind kind(JobSpec job) {
-    if (job.analysis() != null || job.asksStatistics()) {
-      return Kind.ANALYSIS;
-    } else if (Exchanges.areNoisy(job)) {
-      return Kind.NOISY_HEAD;
-    } else if (Exchanges.areIn(job)) {
-      return Exchanges.continueHead(job) ? Kind.CONTINUED_HEAD : Kind.SOLVED_HEAD;
-    }
-    return job.rounds() == 0 ? Kind.EVALUATION : job.protectsRecords() ? Kind.DP_SGD : Kind.TRAINED;
+    return switch (job.method()) {
+      case ANALYSIS -> Kind.ANALYSIS;
+      case NOISY_HEAD -> Kind.NOISY_HEAD;
+      case SOLVED_HEAD, POOLED_TABLE ->
+          Exchanges.continueHead(job) ? Kind.CONTINUED_HEAD : Kind.SOLVED_HEAD;
+      case LOCAL_STEPS, BALANCED_ROUNDS, JOINT_STEPS -> {
+        if (job.rounds() == 0) {
+          yield job.asksStatistics() ? Kind.ANALYSIS : Kind.EVALUATION;
+        }
+        yield job.protectsRecords() ? Kind.DP_SGD : Kind.TRAINED;
+      }
+    };
   }
 
   /** Names the method of a job that fine-tunes a pretrained model, or solves that of a table. */
   public static Optional<String> name(JobSpec job) {
-    if (job.data().features() != null && Exchanges.areIn(job)) {
+    if (job.data().features() != null && job.method().solvesHead()) {
       return Optional.of(
           "a linear model that is solved "
-              + (Exchanges.areNoisy(job)
+              + (job.method() == Method.NOISY_HEAD
                   ? "from noisy sums"
                       + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : "")
                   : Exchanges.continueHead(job)
@@ -72,14 +76,14 @@ public final class JobMethod {
           case BIAS_ONLY -> "tuning of the biases";
           case HEAD_ONLY -> "a frozen base";
         };
-    if (Exchanges.areNoisy(job)) {
+    if (job.method() == Method.NOISY_HEAD) {
       return Optional.of(
           tuning
               + (Exchanges.areAllOf(job) ? "" : " under DP-SGD,")
               + " with a head that is solved from noisy sums"
               + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : ""));
     }
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       return Optional.of(
           tuning
               + " under DP-SGD, in joint steps of all sites"
@@ -88,7 +92,7 @@ public final class JobMethod {
     String head =
         Exchanges.continueHead(job)
             ? " with a head that is solved close to the earlier one"
-            : Exchanges.areIn(job)
+            : job.method().solvesHead()
                 ? " with a head that is solved as on pooled data"
                 : hasHead(job) ? " with a head that is trained by local steps" : "";
     String schedule =
@@ -121,15 +125,15 @@ public final class JobMethod {
   /** The same without what the notes of the job's plan say more exactly. */
   public static List<String> warnings(StatedJob stated, JobSpec job, List<PlanNote> plan) {
     List<String> lines = new ArrayList<>();
-    if (stated.asksForSolvedHead() && !Exchanges.areIn(job)) {
+    if (stated.asksForSolvedHead() && !job.method().solvesHead()) {
       lines.add("local.head: solved has no effect, because " + whyTrained(stated, job) + ".");
-    } else if (hasHead(job) && job.rounds() > 0 && !Exchanges.areIn(job)) {
+    } else if (hasHead(job) && job.rounds() > 0 && !job.method().solvesHead()) {
       lines.add(
           "The head is trained and not solved, which is weaker at unequal sites, because "
               + whyTrained(stated, job)
               + ".");
     } else if (job.rounds() > 0
-        && !Exchanges.areIn(job)
+        && !job.method().solvesHead()
         && hasKnots(job)
         && LastLayer.of(job.modelConfig()).isPresent()) {
       lines.add(
@@ -247,9 +251,12 @@ public final class JobMethod {
                     ? "a head-only job with a solved head"
                     : "a solved model")
                 + " takes no steps and sends no updates"),
-        new Unused(!Exchanges.areNoisy(job), "local.head-version", "the job has no noisy head"),
         new Unused(
-            Exchanges.areIn(job), "model.head.prior", "solving the head replaces its first biases"),
+            job.method() != Method.NOISY_HEAD, "local.head-version", "the job has no noisy head"),
+        new Unused(
+            job.method().solvesHead(),
+            "model.head.prior",
+            "solving the head replaces its first biases"),
         new Unused(
             job.protectsRecords(),
             "local.gradient-clipping-norm",
@@ -263,7 +270,7 @@ public final class JobMethod {
             "round.over-selection",
             "the cohort already has all named sites"),
         new Unused(
-            JointSteps.areIn(job),
+            job.method() == Method.JOINT_STEPS,
             "aggregation.*|update.*",
             "joint steps add sums of gradients, and send no updates"),
         new Unused(job.masksUpdates(), bounds, "secure aggregation hides the single updates"),

@@ -10,6 +10,7 @@ import io.tributary.common.config.YamlTree;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.ClassMatch;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.StoredJobs;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.TableDefaults;
@@ -166,7 +167,8 @@ public record StatedJob(
     return states("server")
         && !(isCopy()
             && TunedDefaults.followsData(job)
-            && (job.server().equals(FineTuningDefaults.SERVER) || BalancedRounds.areIn(job)));
+            && (job.server().equals(FineTuningDefaults.SERVER)
+                || job.method() == Method.BALANCED_ROUNDS));
   }
 
   /** Returns the {@link Submission#openKeys}. A list of sites states the cohort too. */
@@ -256,7 +258,9 @@ public record StatedJob(
   public StatedJob continuing(StatedJob before, JobSpec result) {
     StatedJob next = startingFrom(result.modelConfig());
     // Solving anew on other data would forget what the head has learned.
-    return Exchanges.areIn(result) && readsTheDataOf(before) ? next.implying(Head.SOLVED) : next;
+    return result.method().solvesHead() && readsTheDataOf(before)
+        ? next.implying(Head.SOLVED)
+        : next;
   }
 
   private boolean readsTheDataOf(StatedJob other) {

@@ -8,6 +8,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.keys.JobKeys;
@@ -113,19 +114,19 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
 
   /** Whether the sites' sizes may change the steps of its small sites. */
   public boolean hasOpenSteps() {
-    return job.schedule() != null
+    return job.method() == Method.BALANCED_ROUNDS
         && stated.filter(keys -> !keys.states("schedule.min-steps")).isPresent();
   }
 
   /** Whether the sites' sizes decide the sample rate of its joint steps. */
   public boolean hasOpenRate() {
-    return JointSteps.areIn(job)
-        && stated.filter(keys -> !keys.states(FineTuningDefaults.SAMPLE_RATE)).isPresent();
+    return job.method() == Method.JOINT_STEPS
+        && stated.filter(keys -> !keys.states(PrivateDefaults.SAMPLE_RATE)).isPresent();
   }
 
   /** Returns it with the open rounds, steps and rate that the sites' sizes have called for. */
   public Submission sizedAs(JobSpec found) {
-    if (hasOpenRate() && JointSteps.areIn(found)) {
+    if (hasOpenRate() && found.method() == Method.JOINT_STEPS) {
       return with(JointSteps.withRate(job, found.local().sampleRate()));
     }
     JobSpec sized =
@@ -133,7 +134,7 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
             ? FittedRounds.withRounds(stated.orElseThrow(), job, found.rounds())
             : job;
     return with(
-        hasOpenSteps() && found.schedule() != null
+        hasOpenSteps() && found.method() == Method.BALANCED_ROUNDS
             ? BalancedRounds.withMinSteps(sized, found.schedule().minSteps())
             : sized);
   }

@@ -5,6 +5,7 @@ import io.tributary.common.algorithm.LocalTraining.Head;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.keys.JobKeys;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +20,7 @@ public final class TrainedTable {
   /** Empty unless solving is only the job's default. What its sites have added to it stays. */
   public static Optional<JobSpec> inPlaceOf(Submission submitted) {
     JobSpec job = submitted.job();
-    if (!Exchanges.sumTableExactly(job)
-        || (job.privacy() != null && job.privacy().leastCell() != null)) {
+    if (!Exchanges.sumTableExactly(job) || job.method() == Method.POOLED_TABLE) {
       return Optional.empty();
     }
     try {
@@ -36,7 +36,8 @@ public final class TrainedTable {
           JobKeys.fill(keys, key, JobKeys.at(trained, key));
         }
       }
-      return Optional.of(JobKeys.job(keys, file.source())).filter(other -> !Exchanges.areIn(other));
+      return Optional.of(JobKeys.job(keys, file.source()))
+          .filter(other -> !other.method().solvesHead());
     } catch (UserErrorException needsSolving) {
       return Optional.empty();
     }

@@ -3,6 +3,7 @@ package io.tributary.common.base;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import org.jspecify.annotations.NullMarked;
 
 /** How many steps a site takes where the defaults of fine-tuning leave that to its data. */
@@ -27,7 +28,7 @@ public final class TunedDefaults {
     long steps = Math.min(local.steps(), stepsOfPass);
     if (spreadsPasses(job)) {
       long inAll =
-          job.schedule() != null
+          job.method() == Method.BALANCED_ROUNDS
               ? BalancedRounds.steps(job, examples)
               : stepsOfPass * range.minPasses();
       steps = Math.max(steps, (inAll - 1) / Math.max(1, job.rounds()) + 1);

@@ -6,6 +6,7 @@ import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.head.NoisyVersion;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.TuningRules;
 
 /** Reads from a job's keys how it solves its head. Runners and views ask its program's traits. */
@@ -17,17 +18,17 @@ public final class Exchanges {
 
   /** Whether a job solves its head. */
   public static boolean areIn(JobSpec job) {
-    return job.local().head() != null;
+    return job.method().solvesHead();
   }
 
   /** Whether a job solves a table's model from sums without noise. */
   public static boolean sumTableExactly(JobSpec job) {
-    return areIn(job) && job.data().features() != null && !job.protectsRecords();
+    return job.method().solvesHead() && job.data().features() != null && !job.protectsRecords();
   }
 
   /** Whether it solves it under differential privacy. */
   public static boolean areNoisy(JobSpec job) {
-    return job.local().head() == LocalTraining.Head.NOISY;
+    return job.method() == Method.NOISY_HEAD;
   }
 
   /**
@@ -35,7 +36,7 @@ public final class Exchanges {
    * beside error feedback or a server optimizer's state.
    */
   public static boolean needSecondVersion(JobSpec job) {
-    return areIn(job)
+    return job.method().solvesHead()
         && (job.local().head() == LocalTraining.Head.CONTINUED
             || layer(job).shape().isLarge()
             || job.update().encoding().feedsErrorBack()
@@ -45,7 +46,7 @@ public final class Exchanges {
   /** Whether it solves for a change to the head of its initial weights. */
   public static boolean continueHead(JobSpec job) {
     return job.local().head() == LocalTraining.Head.CONTINUED
-        || (areNoisy(job) && job.model().initialWeights() != null);
+        || (job.method() == Method.NOISY_HEAD && job.model().initialWeights() != null);
   }
 
   public static NoisyVersion noisyVersion(JobSpec job) {
@@ -61,7 +62,8 @@ public final class Exchanges {
 
   /** Whether sites may add only a part of the noise, because only each value's total opens. */
   public static boolean shareNoiseSafely(JobSpec job) {
-    return shareNoise(job) && (JointSteps.areIn(job) || noisyVersion(job) == NoisyVersion.SECOND);
+    return shareNoise(job)
+        && (job.method() == Method.JOINT_STEPS || noisyVersion(job) == NoisyVersion.SECOND);
   }
 
   /** Whether the job asks each site to add only a part of the noise. */
@@ -71,14 +73,14 @@ public final class Exchanges {
 
   /** Whether each of a job's rounds is a solve, so that nothing is trained. */
   public static boolean areAllOf(JobSpec job) {
-    return areIn(job)
+    return job.method().solvesHead()
         && (job.model().base() == null
             || job.model().tuning().kind() == TuningRules.Kind.HEAD_ONLY);
   }
 
   /** Returns the job with a head that is trained. */
   public static JobSpec without(JobSpec job) {
-    return areIn(job) ? job.withLocal(Kinds.with(job.local(), "head", null)) : job;
+    return job.method().solvesHead() ? job.withLocal(Kinds.with(job.local(), "head", null)) : job;
   }
 
   /** Returns the job in which each site adds all its noise itself. */

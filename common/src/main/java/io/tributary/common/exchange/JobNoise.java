@@ -1,6 +1,7 @@
 package io.tributary.common.exchange;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
@@ -23,7 +24,7 @@ public record JobNoise(JobSpec job) {
 
   /** Returns the share of the Rényi cost that the exchanges get. */
   public double share() {
-    return Exchanges.areAllOf(job) || JointSteps.areIn(job) ? 1 : BESIDE_ADAPTERS;
+    return Exchanges.areAllOf(job) || job.method() == Method.JOINT_STEPS ? 1 : BESIDE_ADAPTERS;
   }
 
   /** Returns the order at which the job's epsilon is checked. */
@@ -33,7 +34,7 @@ public record JobNoise(JobSpec job) {
 
   /** Returns the cost of all exchanges or joint steps, if one unit or step has this noise. */
   public double cost(double sigma, int order) {
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       return job.rounds() * Accountant.cost(job.local().sampleRate(), sigma, order);
     }
     NoisySchedule schedule = NoisySchedule.of(job);
@@ -45,7 +46,7 @@ public record JobNoise(JobSpec job) {
    * infinite if none does.
    */
   public double sigma(double epsilon, double delta) {
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       return Accountant.leastNoise(epsilon, delta, job.local().sampleRate(), job.rounds())
           .orElse(Double.POSITIVE_INFINITY);
     }
@@ -73,7 +74,7 @@ public record JobNoise(JobSpec job) {
 
   /** Adapters have many values and so fine units, of which a smaller share is wide enough. */
   private double minSigma() {
-    return JointSteps.areIn(job)
+    return job.method() == Method.JOINT_STEPS
         ? 20 / NoisySum.scale(job.updateLayout().trainableCount())
         : MIN_SIGMA;
   }
@@ -85,7 +86,7 @@ public record JobNoise(JobSpec job) {
       return rules.epsilon();
     }
     double own = ownSigma(sigma());
-    int checked = JointSteps.areIn(job) ? Integer.MAX_VALUE : order();
+    int checked = job.method() == Method.JOINT_STEPS ? Integer.MAX_VALUE : order();
     // The adapters' cost is known only at that order, and is no higher at a lower one.
     double adapters = (1 - share()) * Accountant.capacity(rules.epsilon(), rules.delta(), order());
     double epsilon =

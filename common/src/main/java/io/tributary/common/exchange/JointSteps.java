@@ -3,6 +3,7 @@ package io.tributary.common.exchange;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
@@ -24,12 +25,12 @@ public final class JointSteps {
   private JointSteps() {}
 
   public static boolean areIn(JobSpec job) {
-    return job.local().sampleRate() != null;
+    return job.method() == Method.JOINT_STEPS;
   }
 
   /** Returns the rate by which a site with so many training records is charged for a step. */
   public static double chargedRate(JobSpec job, long records) {
-    return areIn(job) ? job.local().sampleRate() : drawnRate(job, records);
+    return job.method() == Method.JOINT_STEPS ? job.local().sampleRate() : drawnRate(job, records);
   }
 
   /**
@@ -38,7 +39,8 @@ public final class JointSteps {
    */
   public static double drawnRate(JobSpec job, long records) {
     return Math.min(
-        areIn(job) ? job.local().sampleRate() : 1, (double) job.local().batchSize() / records);
+        job.method() == Method.JOINT_STEPS ? job.local().sampleRate() : 1,
+        (double) job.local().batchSize() / records);
   }
 
   /** Returns the rate at which the training share of so many records fills a batch. */
@@ -51,7 +53,7 @@ public final class JointSteps {
 
   /** Returns the job with local steps in small batches, which suit training without noise. */
   public static JobSpec inSmallSteps(JobSpec job) {
-    return areIn(job)
+    return job.method() == Method.JOINT_STEPS
         ? Exchanges.withOwnNoise(job)
             .withLocal(
                 LocalTraining.builder()
@@ -64,6 +66,8 @@ public final class JointSteps {
   }
 
   public static JobSpec withRate(JobSpec job, double rate) {
-    return areIn(job) ? job.withLocal(Kinds.with(job.local(), "sample-rate", rate)) : job;
+    return job.method() == Method.JOINT_STEPS
+        ? job.withLocal(Kinds.with(job.local(), "sample-rate", rate))
+        : job;
   }
 }

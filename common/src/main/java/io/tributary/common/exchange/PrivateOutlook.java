@@ -1,6 +1,7 @@
 package io.tributary.common.exchange;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.PrivateScore;
@@ -46,7 +47,7 @@ public final class PrivateOutlook {
                 * records.stream().mapToDouble(count -> (double) count * count).sum());
     List<String> classes = job.data().classNames();
     if (signal >= Math.max(MIN_SIGNAL, classes == null ? 0 : 2 * classes.size())) {
-      return JointSteps.areIn(job)
+      return job.method() == Method.JOINT_STEPS
           ? ofJointSteps(job, records)
           : ofAnswers(job, records, Math.sqrt(2 * capacity / noise.order()));
     }
@@ -63,7 +64,7 @@ public final class PrivateOutlook {
 
   /** Says what sharing the noise of joint steps would give, or a higher quorum if it is shared. */
   public static Optional<String> sharing(JobSpec job, int sites) {
-    if (!JointSteps.areIn(job) || job.rounds() == 0) {
+    if (job.method() != Method.JOINT_STEPS || job.rounds() == 0) {
       return Optional.empty();
     } else if (sites < PrivacyRules.FEWEST_MEMBERS) {
       return Optional.of("Sharing the noise would not help, since it needs at least 3 sites.");

@@ -5,6 +5,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
@@ -80,7 +81,7 @@ public record DpSgd(
         job.rounds(),
         DraftedSettings.of(job),
         null,
-        Exchanges.areNoisy(job) ? true : null,
+        job.method() == Method.NOISY_HEAD ? true : null,
         job.privacy().epsilon(),
         Exchanges.shareNoiseSafely(job) ? true : null,
         null,

@@ -30,7 +30,7 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   /** Whether a job gives a model. Statistics and all analyses but trees give a result instead. */
   public static boolean isKeptFor(JobSpec job) {
     return !job.asksStatistics()
-        && (job.analysis() == null || job.analysis().method() == AnalysisRules.Method.TREES);
+        && (!job.method().isAnalysis() || job.analysis().method() == AnalysisRules.Method.TREES);
   }
 
   /** Returns all that a job's settings tell, for a coordinator that keeps no history. */

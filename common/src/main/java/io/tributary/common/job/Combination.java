@@ -30,8 +30,12 @@ record Combination(
   /** Below it the quotient of an update and its rate could leave the range of a float. */
   private static final double LEAST_RATE = 1e-9;
 
+  boolean protectsRecords() {
+    return privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
+  }
+
   void requireFit() {
-    boolean records = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
+    boolean records = protectsRecords();
     boolean personal = model.personal() != null;
     boolean feedback = update.encoding().feedsErrorBack();
     String encoding = "update.encoding " + update.encoding().name();
@@ -154,7 +158,7 @@ record Combination(
         "it is for a causal language model with model.from; leave it out");
     // Which tokens are rare depends on the other records, which DP-SGD's proof rules out.
     forbid(
-        privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD,
+        protectsRecords(),
         schedule,
         "privacy.protect record",
         "DP-SGD has its own steps; leave the schedule out");
@@ -186,7 +190,7 @@ record Combination(
         "this model",
         "it is for LoRA on a causal language model with model.from; leave it out");
     forbid(
-        privacy == null || privacy.protect() != PrivacyRules.Protect.RECORD,
+        !protectsRecords(),
         rate,
         "a job without privacy.protect record",
         "add that, or leave it out");
@@ -221,7 +225,7 @@ record Combination(
             aggregation,
             server,
             algorithm,
-            privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD)
+            protectsRecords())
         .first()
         .isEmpty();
   }

@@ -23,9 +23,6 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
-import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.model.TuningRules;
 import io.tributary.common.tensor.Layout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -100,14 +97,6 @@ public record JobSpec(
 
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
-
-  /** Most values of one activation of a training step, in floats: 1 GiB at a site. */
-  public static final long MAX_ACTIVATION_VALUES = 1L << 28;
-
-  /** Most attention scores of one layer in a training step: 1 GiB at a site as well. */
-  public static final long MAX_ATTENTION_VALUES = 1L << 28;
-
-  private static final long MAX_BATCH_TOKENS = 1L << 22;
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,62}");
 
@@ -270,66 +259,12 @@ public record JobSpec(
             privacy,
             evaluate);
     schedule = schedule == null || schedule.name() == ScheduleRules.Name.PLAIN ? null : schedule;
-    if (schedule != null) {
-      combination.requireFitForSchedule(objective);
-    }
-    combination.requireFit();
-    if (local.sampleRate() != null) {
-      combination.requireFitForJointSteps(objective);
+    MethodChoice chosen = MethodChoice.of(combination, objective, data, config, rounds, schedule);
+    local = chosen.local();
+    if (chosen.method() == Method.JOINT_STEPS || combination.algorithm().needs(Need.PLAIN_MEAN)) {
       aggregation = aggregation.unbounded();
     }
-    boolean noisy = privacy != null && privacy.protect() == PrivacyRules.Protect.RECORD;
-    if (local.head() == LocalTraining.Head.CONTINUED
-        || (local.head() == LocalTraining.Head.NOISY && !noisy)) {
-      local =
-          Kinds.with(
-              local,
-              "head",
-              model.initialWeights() == null
-                  ? LocalTraining.Head.SOLVED
-                  : LocalTraining.Head.CONTINUED);
-    }
-    if (local.head() != null
-        && (rounds == 0
-            || (noisy && local.head() != LocalTraining.Head.NOISY)
-            || !combination.allowsSolvedHead(data))) {
-      // So a copy of a job that gets noise or bounds can never send exact sums.
-      local = Kinds.with(local, "head", null);
-    }
-    if (privacy != null) {
-      privacy.requireSolvedTable(config, local, rounds);
-      boolean onlySums =
-          local.head() != null
-              && (model.base() == null || model.tuning().kind() == TuningRules.Kind.HEAD_ONLY);
-      if (privacy.masked() != null && !onlySums) {
-        MaskFormat unusedChecked = PrivacyRules.format(update, aggregation, round);
-      }
-    }
-    if (noisy
-        && privacy.sharedNoise() != null
-        && local.head() == null
-        && local.sampleRate() == null) {
-      throw new IllegalArgumentException(
-          "privacy.shared-noise needs a new head on a pretrained model with local.head: noisy, or a language model with local.sample-rate, since local steps cannot share their noise: leave it out, or leave out the keys that say how to train");
-    }
-    if (algorithm != null && algorithm.name().needs(Need.PLAIN_MEAN)) {
-      aggregation = aggregation.unbounded();
-    }
-    if (config instanceof TextModelConfig text) {
-      requireActivations(text, local.sampleRate() == null ? local.batchSize() : 1);
-    } else if (config instanceof TableConfig table) {
-      long widest =
-          table.layout().tensors().stream()
-              .flatMap(tensor -> tensor.shape().stream())
-              .reduce(1, Math::max);
-      Checks.range(
-          "local.batch-size for a network of this size",
-          local.batchSize(),
-          1,
-          Math.min(
-              MAX_ACTIVATION_VALUES / widest / (table.network().size() + 1),
-              MAX_ACTIVATION_VALUES / 4 / table.pictureValues()));
-    }
+    JobSizes.requireStepFits(config, chosen.method(), local.batchSize());
     // Overflow and lost precision are found before anything starts, not in round 90.
     FixedPoint.forBounds(round.selectedSites(), update.maxWeight(), update.maxAbs());
   }
@@ -349,37 +284,6 @@ public record JobSpec(
       throw new IllegalArgumentException(
           "local.class-weights names %s but the classes are %s"
               .formatted(weights.keySet(), data.classNames()));
-    }
-  }
-
-  /** What a site must hold for one step; indices of these arrays are ints everywhere. */
-  private static void requireActivations(TextModelConfig model, long batchSize) {
-    long tokens = batchSize * model.contextLength();
-    if (model.base() != null) { // computed in micro-batches
-      // A language model's window stands for its context, which only long conversations fill.
-      Integer window = model.head().languageModel() ? model.head().window() : null;
-      long planned = window == null ? tokens : Math.min(tokens, batchSize * window);
-      requireAtMost("batch", planned, MAX_BATCH_TOKENS, model, batchSize);
-      return;
-    }
-    requireAtMost(
-        "activation", tokens * model.widestActivation(), MAX_ACTIVATION_VALUES, model, batchSize);
-    // Below 2^63: context times heads is less than the parameters, which are fewer than 2^31.
-    requireAtMost(
-        "attention layer",
-        model.attentionScores() * batchSize,
-        MAX_ATTENTION_VALUES,
-        model,
-        batchSize);
-  }
-
-  private static void requireAtMost(
-      String what, long values, long bound, TextModelConfig model, long batchSize) {
-    if (values > bound) {
-      throw new IllegalArgumentException(
-          ("local.batch-size is %s and model.context-length is %s, so the largest %s has %s values"
-                  + " but at most %s are possible: lower local.batch-size or model.context-length")
-              .formatted(batchSize, model.contextLength(), what, values, bound));
     }
   }
 
@@ -474,6 +378,16 @@ public record JobSpec(
     return analysis == null || analysis.sites() == null ? List.of() : analysis.sites();
   }
 
+  /** How the job comes to its result. */
+  public Method method() {
+    return Method.of(objective, local, privacy, schedule);
+  }
+
+  /** How much the job sends and keeps. */
+  public JobSizes sizes() {
+    return new JobSizes(this);
+  }
+
   /** The model, all sizes, parts and columns resolved. */
   public ModelConfig modelConfig() {
     return model.config(data);
@@ -534,15 +448,8 @@ public record JobSpec(
         Kinds.with(privacy == null ? new PrivacyRules(null, null, null) : privacy, "masked", true));
   }
 
-  /** Length of an update's values, and of the algorithm's note behind them. */
   public long updateBytes() {
-    if (analysis != null) {
-      return new AnalysisJob(analysis, round, privacy, seed, model).mostAnswerBytes();
-    }
-    long values = updateLayout().trainableCount();
-    return masksUpdates() || local.sampleRate() != null
-        ? values * MaskFormat.VALUE_BYTES
-        : update.encoding().byteCount(values) + (needs(Need.NOTE) ? Algorithm.NOTE_BYTES : 0);
+    return sizes().updateBytes();
   }
 
   /** The model's layout in which exactly the tensors of an update are trainable. */
@@ -592,17 +499,12 @@ public record JobSpec(
     return needs(Need.SECOND_PASS) ? 2 : 1;
   }
 
-  /** Length of the algorithm's vector that follows the model from round 2 on. */
   public long sentVectorBytes() {
-    return needs(Need.SENT_VECTOR) ? (long) updateLayout().trainableCount() * Float.BYTES : 0;
+    return sizes().sentVectorBytes();
   }
 
-  /** How many values of state the coordinator keeps from round to round. */
   public long serverStateValues() {
-    Layout layout = updateLayout();
-    return (long) ServerStep.stateVectors(server.optimizer(), algorithmUsed())
-            * layout.trainableCount()
-        + (needs(Need.SENT_VECTOR) ? layout.parameterCount() : 0);
+    return sizes().serverStateValues();
   }
 
   /** A round, from 1, as an algorithm knows it. */
@@ -623,7 +525,7 @@ public record JobSpec(
 
   /** The metrics that a site may send with its update: declared, explained and sent from here. */
   public List<String> trainingMetrics() {
-    if (protectsRecords() || analysis != null) {
+    if (protectsRecords() || method().isAnalysis()) {
       return List.of();
     }
     return objective == Objective.CLASSIFICATION && data.features() == null

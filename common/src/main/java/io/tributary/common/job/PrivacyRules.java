@@ -134,9 +134,9 @@ public record PrivacyRules(
   }
 
   /** Refuses a least cell for the totals of any job but one solve of a table's model. */
-  void requireSolvedTable(ModelConfig model, LocalTraining local, int rounds) {
+  void requireSolvedTable(ModelConfig model, Method method, int rounds) {
     if (leastCell != null
-        && (!(model instanceof TableConfig) || local.head() == null || rounds != 1)) {
+        && (!(model instanceof TableConfig) || !method.solvesHead() || rounds != 1)) {
       throw new IllegalArgumentException(
           "privacy.least-cell is for a table's linear model that is solved in one round: leave it out, or leave out the keys that say how to train");
     }

@@ -50,7 +50,7 @@ public final class FileDigests {
   /** Returns the digests of the files without a cohort that cover a job. */
   public static List<String> covering(JobSpec offered) {
     if (!Submission.hasDefaults(offered)
-        || offered.analysis() != null
+        || offered.method().isAnalysis()
         || !offered.namedSites().isEmpty()) {
       return List.of();
     }

@@ -33,7 +33,7 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public List<Release> releases() {
-    return List.of(new Release(Payload.ANALYSIS_SUMS, job.rounds(), job.updateBytes()));
+    return List.of(new Release(Payload.ANALYSIS_SUMS, job.rounds(), job.sizes().updateBytes()));
   }
 
   @Override
@@ -94,7 +94,7 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
 
   /** A job as a new run gets it: the clone of an old analysis must not inherit its format. */
   public static JobSpec inNewestFormat(JobSpec job) {
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       return job;
     }
     Map<String, Object> stated = Kinds.parameters(job);

@@ -102,7 +102,7 @@ public enum Disclosure {
   public static List<Disclosure> ofData(JobSpec job) {
     if (describesConversations(job)) {
       return List.of(CONVERSATION_FIT);
-    } else if (job.analysis() == null && job.data().features() == null) {
+    } else if (!job.method().isAnalysis() && job.data().features() == null) {
       return List.of();
     }
     return List.of(job.protectsRecords() ? NOISY_RANKING : ROWS_LEFT_OUT);
@@ -142,7 +142,7 @@ public enum Disclosure {
             uploads,
             Trait.POOLED_CELLS.holdsFor(job)
                 ? List.of(POOLED_COUNTS)
-                : job.analysis() == null ? ofValidation(noisy, true) : List.<Disclosure>of(),
+                : !job.method().isAnalysis() ? ofValidation(noisy, true) : List.<Disclosure>of(),
             ofAnyRelease(noisy),
             Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
             ofData(job))

@@ -33,7 +33,7 @@ public record JointStepProgram(JobSpec job) implements RoundProgram {
   public List<Release> releases() {
     return job.rounds() == 0
         ? List.of()
-        : List.of(new Release(Payload.NOISY_GRADIENTS, job.rounds(), job.updateBytes()));
+        : List.of(new Release(Payload.NOISY_GRADIENTS, job.rounds(), job.sizes().updateBytes()));
   }
 
   /** The state has AdamW's means, and then its squares. */
@@ -63,7 +63,10 @@ public record JointStepProgram(JobSpec job) implements RoundProgram {
         step(sequence + 1, Stage.training(sequence + 1)), Optional.empty(), Optional.empty());
   }
 
-  /** AdamW does not depend on the gradient's scale, so nobody needs the size of the sample. */
+  /**
+   * This AdamW has no epsilon, so the gradient's scale cancels and nobody needs the size of the
+   * sample. The sites' AdamW has one and computes in floats, so it would give other bits.
+   */
   @Override
   public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException {

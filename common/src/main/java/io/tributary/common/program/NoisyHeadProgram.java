@@ -71,7 +71,7 @@ public record NoisyHeadProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public long stateValues() {
-    return job.serverStateValues() + stateOf(newSolver()).length();
+    return job.sizes().serverStateValues() + stateOf(newSolver()).length();
   }
 
   public NoisyUpload upload() {

@@ -75,7 +75,7 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public long stateValues() {
-    return job.serverStateValues() + new PooledState(job).length();
+    return job.sizes().serverStateValues() + new PooledState(job).length();
   }
 
   /** A site's loss under a trained classifier would count its few cases. */

@@ -1,9 +1,7 @@
 package io.tributary.common.program;
 
 import io.tributary.common.algorithm.ServerStep;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.JobSpec;
@@ -29,16 +27,14 @@ public sealed interface RoundProgram
         PooledTableProgram,
         AnalysisProgram {
   static RoundProgram of(JobSpec job) {
-    if (job.analysis() != null) {
-      return new AnalysisProgram(job);
-    } else if (JointSteps.areIn(job)) {
-      return new JointStepProgram(job);
-    } else if (Exchanges.areNoisy(job)) {
-      return new NoisyHeadProgram(job);
-    } else if (job.privacy() != null && job.privacy().leastCell() != null) {
-      return new PooledTableProgram(job);
-    }
-    return Exchanges.areIn(job) ? new SolvingProgram(job) : new TrainingProgram(job);
+    return switch (job.method()) {
+      case ANALYSIS -> new AnalysisProgram(job);
+      case LOCAL_STEPS, BALANCED_ROUNDS -> new TrainingProgram(job);
+      case JOINT_STEPS -> new JointStepProgram(job);
+      case SOLVED_HEAD -> new SolvingProgram(job);
+      case NOISY_HEAD -> new NoisyHeadProgram(job);
+      case POOLED_TABLE -> new PooledTableProgram(job);
+    };
   }
 
   /** What a site answers to a task of evaluation. */
@@ -131,7 +127,7 @@ public sealed interface RoundProgram
 
   /** Returns the length of the coordinator's state, in floats. */
   default long stateValues() {
-    return job().serverStateValues();
+    return job().sizes().serverStateValues();
   }
 
   /** Returns the highest sequence that a step can have. */
@@ -185,6 +181,8 @@ public sealed interface RoundProgram
 
   /** Returns the length for which chunks and disks are planned. */
   default long maxUploadBytes() {
-    return releases().stream().mapToLong(Release::maxBytes).reduce(job().updateBytes(), Math::max);
+    return releases().stream()
+        .mapToLong(Release::maxBytes)
+        .reduce(job().sizes().updateBytes(), Math::max);
   }
 }

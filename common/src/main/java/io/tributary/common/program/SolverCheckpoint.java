@@ -32,7 +32,7 @@ record SolverCheckpoint(JobSpec job, RoundProgram.Checkpoint files, SolverState 
 
   private void read(@Nullable FloatFile state) throws IOException {
     if (state != null) {
-      solver.read(state, job.serverStateValues());
+      solver.read(state, job.sizes().serverStateValues());
     }
   }
 
@@ -46,7 +46,7 @@ record SolverCheckpoint(JobSpec job, RoundProgram.Checkpoint files, SolverState 
       Path state,
       UnaryOperator<Coefficients> exchange)
       throws IOException {
-    long ofServer = job.serverStateValues();
+    long ofServer = job.sizes().serverStateValues();
     try (FloatFile before = open();
         FloatFile weights = FloatFile.open(files.model());
         FloatFile after = FloatFile.create(state)) {

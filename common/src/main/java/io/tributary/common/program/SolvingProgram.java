@@ -69,7 +69,7 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
 
   @Override
   public long stateValues() {
-    return job.serverStateValues() + new HeadState(job, SolverScratch.IN_MEMORY).length();
+    return job.sizes().serverStateValues() + new HeadState(job, SolverScratch.IN_MEMORY).length();
   }
 
   public HeadUpload upload(boolean census) {
@@ -81,7 +81,7 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
     int count = upload(census).count();
     // Release f0be87fc tells sums from updates by their length, so a word of zeros keeps them
     // apart.
-    boolean likeUpdate = (long) count * MaskFormat.VALUE_BYTES == job.updateBytes();
+    boolean likeUpdate = (long) count * MaskFormat.VALUE_BYTES == job.sizes().updateBytes();
     return new SummedValues(format.masks(), count + format.values(likeUpdate ? 1 : 0));
   }
 

@@ -24,7 +24,7 @@ public record TrainingProgram(JobSpec job) implements RoundProgram {
   public List<Release> releases() {
     return job.rounds() == 0
         ? List.of()
-        : List.of(new Release(payload(), job.rounds(), job.updateBytes()));
+        : List.of(new Release(payload(), job.rounds(), job.sizes().updateBytes()));
   }
 
   private Payload payload() {
@@ -43,7 +43,7 @@ public record TrainingProgram(JobSpec job) implements RoundProgram {
             ? Optional.of(new SummedValues(job.maskFormat(), job.updateLayout().trainableCount()))
             : Optional.empty();
     return new RoundStep(
-        sequence, stage, payload(), job.updateBytes(), masked, new RoundStep.Cohort());
+        sequence, stage, payload(), job.sizes().updateBytes(), masked, new RoundStep.Cohort());
   }
 
   @Override

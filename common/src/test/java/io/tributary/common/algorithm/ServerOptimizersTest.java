@@ -292,14 +292,14 @@ class ServerOptimizersTest {
       assertThat(step.optimizer()).isInstanceOf(Sgd.class);
       assertThat(step.stateAfter()).isEmpty();
     }
-    assertThat(job.serverStateValues()).isZero();
+    assertThat(job.sizes().serverStateValues()).isZero();
   }
 
   @Test
   void anOptimizerWithStateStartsFromThatOfTheRoundBefore() {
     JobSpec job = job(rules("yogi", null));
     long values = 2L * job.model().config().layout().trainableCount();
-    assertThat(job.serverStateValues()).isEqualTo(values);
+    assertThat(job.sizes().serverStateValues()).isEqualTo(values);
     Optional<Path> before = Optional.of(Path.of("before"));
     assertThat(job.server().step(1, job.rounds(), Optional.empty(), AFTER).stateAfter())
         .hasValue(AFTER);

@@ -87,7 +87,7 @@ class CombinationTest {
         .extracting(TensorSpec::name)
         .hasSize(4)
         .allMatch(name -> name.matches("layer\\.1\\..*norm.*"));
-    assertThat(job.updateBytes())
+    assertThat(job.sizes().updateBytes())
         .isEqualTo(job("").updateBytes() - 4L * job.ownLayout().trainableCount());
   }
 }

@@ -1,6 +1,7 @@
 package io.tributary.lab.swarm;
 
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.job.JobSizes;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.RoundRules;
@@ -64,7 +65,7 @@ public final class SwarmJob {
     long rest = parameters - fixed(width);
     long modulus = 2 * width + 1;
     long contextLess1 = Math.floorMod(-2 * rest, modulus);
-    if ((contextLess1 + 1) * (rest / modulus) > JobSpec.MAX_ACTIVATION_VALUES) {
+    if ((contextLess1 + 1) * (rest / modulus) > JobSizes.MAX_ACTIVATION_VALUES) {
       contextLess1 = SMALL_CONTEXT - 1;
     }
     int inner = (int) ((rest - contextLess1 * width) / modulus);

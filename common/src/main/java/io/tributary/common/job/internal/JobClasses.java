@@ -26,7 +26,7 @@ public final class JobClasses {
   public JobClasses(JobSpec job) {
     this.tags = job.objective() == Objective.TOKEN_CLASSIFICATION;
     this.outputs =
-        job.analysis() != null || job.asksStatistics()
+        job.method().isAnalysis() || job.asksStatistics()
             ? List.of()
             : Objects.requireNonNullElse(job.data().classNames(), List.of());
     this.names = namesOf(outputs);

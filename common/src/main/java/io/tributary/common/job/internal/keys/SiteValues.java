@@ -29,13 +29,13 @@ public final class SiteValues {
   public static boolean mayEnter(JobSpec job) {
     return !job.protectsRecords()
         && job.model().initialWeights() == null
-        && (job.analysis() != null
+        && (job.method().isAnalysis()
             ? job.analysis().method() == AnalysisRules.Method.TREES
             : job.data().features() != null && !job.data().features().isEmpty());
   }
 
   public static String label(JobSpec job) {
-    return job.analysis() == null ? job.data().label().name() : job.analysis().outcome().name();
+    return !job.method().isAnalysis() ? job.data().label().name() : job.analysis().outcome().name();
   }
 
   /** Whether a job has a category that takes values which it does not list. */

@@ -102,7 +102,7 @@ public final class TableDefaults {
     ObjectNode tried = stated.deepCopy();
     new TableDefaults(tried).fillTraining(true);
     try {
-      return JobKeys.job(tried, "the job").local().head() != null;
+      return JobKeys.job(tried, "the job").method().solvesHead();
     } catch (UserErrorException reportedByTheReader) {
       return false;
     }
