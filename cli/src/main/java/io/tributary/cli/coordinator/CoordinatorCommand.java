@@ -27,7 +27,7 @@ import io.tributary.common.time.Durations;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorProcess;
 import io.tributary.coordinator.CoordinatorServer;
-import io.tributary.coordinator.internal.results.EndedJob;
+import io.tributary.coordinator.internal.views.EndedJob;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;

@@ -20,13 +20,14 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.DataRules;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.keys.DraftText;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.form.Draft;
-import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.internal.results.RunResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -216,12 +217,11 @@ final class JobNewCommand extends Verb {
           remote.isAsked(tables.config)
               ? remote.client()
               : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
-      tables.dataset = tables.dataset == null ? jobs.spec(statistics).dataset() : tables.dataset;
-      RoundRecord.HeldOut found =
-          jobs.job(statistics).status().history().stream()
-              .map(RoundRecord::heldOut)
-              .filter(each -> each != null && each.statistics() != null)
-              .findFirst()
+      JobSpec asked = jobs.spec(statistics);
+      tables.dataset = tables.dataset == null ? asked.dataset() : tables.dataset;
+      RunResult.Answered found =
+          RunResult.of(asked, jobs.job(statistics))
+              .statistics()
               .orElseThrow(() ->
                   UserErrorException.usage(
                       "job "
@@ -229,13 +229,11 @@ final class JobNewCommand extends Verb {
                           + " has no statistics: name a completed one with objective: statistics"));
       job =
           JobDraft.of(
-              jobs.spec(statistics).data().columns(),
-              found.statistics(),
+              asked.data().columns(),
+              found.figures(),
               label,
               name,
-              sites == null
-                  ? (int) found.sites().stream().filter(site -> site.loss() != null).count()
-                  : sites);
+              sites == null ? found.sites() : sites);
     }
     int exitCode =
         write(

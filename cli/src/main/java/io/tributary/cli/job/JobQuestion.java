@@ -12,6 +12,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.AdminClient;
@@ -24,7 +25,6 @@ import io.tributary.coordinator.internal.planning.PlanView;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobStatus;
 import java.io.BufferedReader;
@@ -98,7 +98,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
             out.println();
             known.lines().forEach(out::println);
           });
-          if (ShownLoss.isNoisy(spec)) {
+          if (Measure.isNoisy(spec)) {
             ending.add(RunResult.of(spec, status.history()).notes(/* completed= */ true));
           }
           warning.ifPresent(ending::warning);

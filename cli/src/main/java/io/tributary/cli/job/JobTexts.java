@@ -10,14 +10,14 @@ import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobResults;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.job.PrivateResults;
-import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -112,9 +112,10 @@ final class JobTexts {
     status(out, validation, scoring);
     missing(out, validation.job());
     if (scoring.protectsRecords()) {
-      validation.status().history().stream()
+      RunResult.of(scoring, validation).rounds().stream()
           .findFirst()
-          .ifPresent(record -> out.println(PrivateResults.remark(scoring, Optional.of(record))));
+          .map(Round::privateRemark)
+          .ifPresent(out::println);
     }
   }
 
@@ -172,13 +173,10 @@ final class JobTexts {
     if (objective == Objective.ANALYSIS) {
       return; // its rounds have no loss
     }
-    RoundRecord.HeldOut first =
-        status.history().isEmpty() ? null : status.history().get(0).heldOut();
-    if (first != null && first.statistics() != null) {
-      out.print("\n" + first.statisticsText());
-      return;
-    }
-    if (!status.history().isEmpty()) {
+    Optional<RunResult.Answered> statistics = RunResult.of(spec, job).statistics();
+    if (statistics.isPresent()) {
+      out.print("\n" + statistics.get().text());
+    } else if (!status.history().isEmpty()) {
       new RoundTexts(out, job, spec).print();
     }
   }

@@ -15,8 +15,6 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
@@ -93,10 +91,7 @@ final class JobWatch {
 
   private JobDetails ask() {
     JobDetails job = coordinator.get();
-    if (privateJob == null
-        && spec != null
-        && job.status().history().stream()
-            .anyMatch(round -> round.heldOut() != null && round.heldOut().privacy() != null)) {
+    if (privateJob == null && spec != null && RunResult.arePrivate(job.status().history())) {
       privateJob = spec.get();
       line.follows(privateJob);
     }
@@ -123,9 +118,7 @@ final class JobWatch {
     if (state == ShownState.COMPLETED) {
       RunResult run = RunResult.of(spec, details);
       ending.scores(run);
-      run.kept()
-          .flatMap(kept -> AnswerShares.of(kept.record().heldOut()))
-          .ifPresent(shares -> ending.add(shares.notes()));
+      run.kept().flatMap(Round::answerShares).ifPresent(shares -> ending.add(shares.notes()));
       Optional.ofNullable(job.missingSites())
           .filter(sites -> !sites.isEmpty())
           .ifPresent(sites ->
@@ -248,17 +241,8 @@ final class JobWatch {
 
   private String round(RoundRecord round, JobStatus status) {
     boolean analysis = status.roundsAtMost() != null;
-    Double loss =
-        analysis || round.heldOut() == null || round.heldOut().statistics() != null
-            ? null
-            : privateJob == null
-                ? round.heldOut().loss()
-                : new Round(privateJob, round).all().loss();
     String scored =
-        loss == null || loss == 0 // which may be noise that was cut off
-            ? ""
-            : String.format(
-                Locale.ROOT, ", validation loss %.3f%s", loss, whoseLoss(round.heldOut()));
+        analysis ? "" : RunResult.liveLoss(round, privateJob).map(JobWatch::loss).orElse("");
     if (round.outcome().equals(Exchanges.SOLVED)) {
       return round.reason() + scored;
     }
@@ -273,10 +257,10 @@ final class JobWatch {
   }
 
   /** A loss on other sites' data cannot be compared with those around it. */
-  private static String whoseLoss(RoundRecord.HeldOut heldOut) {
-    long reported = heldOut.sites().stream().filter(ScoredSites::counts).count();
-    return reported < heldOut.sites().size()
-        ? " at %d of %d sites".formatted(reported, heldOut.sites().size())
-        : "";
+  private static String loss(RunResult.LiveLoss loss) {
+    return String.format(Locale.ROOT, ", validation loss %.3f", loss.value())
+        + (loss.sites() < loss.asked()
+            ? " at %d of %d sites".formatted(loss.sites(), loss.asked())
+            : "");
   }
 }

@@ -13,8 +13,7 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.job.AnswerShares;
+import io.tributary.coordinator.internal.results.ScoredSites;
 import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.List;
@@ -50,7 +49,7 @@ final class RoundTexts {
     rounds(scored.map(round -> round.all().scores()));
     result
         .rounds()
-        .get(result.rounds().size() - 1)
+        .getLast()
         .sitesThatAre("refused")
         .forEach(site -> out.printf("%s refused: %s%n", site.site(), site.reason()));
     scored.ifPresent(this::sites);
@@ -94,12 +93,8 @@ final class RoundTexts {
   /** Says how many of the job's sites reported the validation loss. */
   private String answered(Round round) {
     return round.isEvaluated()
-        ? sitesOf(round).covered().size() + "/" + sitesOf(round).total()
+        ? round.scoredSites(job).covered().size() + "/" + round.scoredSites(job).total()
         : "-";
-  }
-
-  private ScoredSites sitesOf(Round round) {
-    return ScoredSites.of(job, round.record().heldOut());
   }
 
   /** The sites that an attempt lost, with their reasons. */
@@ -142,7 +137,7 @@ final class RoundTexts {
     }
     sites.forEach((site, own) ->
         out.printf(row, site, own.loss() == null ? own.reason() : cells(shown, own)));
-    String scorers = sites.isEmpty() ? "the test data" : sitesOf(shown).count();
+    String scorers = sites.isEmpty() ? "the test data" : shown.scoredSites(job).count();
     RunEnding.verdict(scorers, spec, Objects.requireNonNull(shown.all().scores()))
         .forEach(out::println);
   }
@@ -172,7 +167,7 @@ final class RoundTexts {
 
   /** A table that has a score for each of the job's sites needs no such sentence. */
   private void coverage(Round round, boolean hasTable) {
-    ScoredSites sites = sitesOf(round);
+    ScoredSites sites = round.scoredSites(job);
     if (!hasTable || sites.covered().size() < sites.total()) {
       out.printf(
           "The scores of round %s cover the validation data of %s.%n",
@@ -181,7 +176,8 @@ final class RoundTexts {
   }
 
   private void answers(Round round) {
-    AnswerShares.of(round.record().heldOut())
+    round
+        .answerShares()
         .ifPresent(shares ->
             out.printf(
                 "%nThe model of round %s has an answer accuracy %s %s.%n%n%s%n",

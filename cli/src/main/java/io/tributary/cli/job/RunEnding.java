@@ -11,17 +11,13 @@ import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.views.ScoredSites;
-import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
-import io.tributary.coordinator.job.PrivateResults;
-import io.tributary.coordinator.job.RoundRecord;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -81,22 +77,20 @@ public final class RunEnding {
       warning("the external validation has no scores: " + validation.job().reason());
       return;
     }
-    RoundRecord.HeldOut all = round.record().heldOut();
+    Map<String, Scored> sites = round.bySite();
     result(
         "external validation at %s: %s"
-            .formatted(ScoredSites.of(validation.job(), all).names(), scored(job, round.all())));
-    round
-        .bySite()
-        .forEach((site, own) -> {
-          if (own.examples() == null) {
-            warning(site + " did not validate: " + own.reason());
-          } else if (all.sites().size() > 1) {
-            result("  " + site + ": " + scored(job, own));
-          }
-        });
-    AnswerShares.of(all).ifPresent(shares -> shares.warnings().forEach(this::warning));
+            .formatted(round.scoredSites(validation.job()).names(), scored(job, round.all())));
+    sites.forEach((site, own) -> {
+      if (own.examples() == null) {
+        warning(site + " did not validate: " + own.reason());
+      } else if (sites.size() > 1) {
+        result("  " + site + ": " + scored(job, own));
+      }
+    });
+    round.answerShares().ifPresent(shares -> shares.warnings().forEach(this::warning));
     if (job.protectsRecords()) {
-      result("  " + PrivateResults.remark(job, Optional.of(round.record())));
+      result("  " + round.privateRemark());
     }
   }
 

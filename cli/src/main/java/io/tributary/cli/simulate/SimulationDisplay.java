@@ -6,11 +6,11 @@ import io.tributary.cli.progress.TimeLeft;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.internal.Measure;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RoundsTable;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
@@ -130,7 +130,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     say(
         "Rounds are scored on %s. A lower loss is better.",
         job.evaluatesOnTest() ? "the test data" : "the sites' validation data");
-    if (objective == Objective.CLASSIFICATION && !ShownLoss.isNoisy(job)) {
+    if (objective == Objective.CLASSIFICATION && !Measure.isNoisy(job)) {
       say(
           "\"majority\" is the accuracy of always answering the commonest class, and \"balanced\" the mean recall of the classes.");
     }

@@ -126,7 +126,7 @@ public final class PrivateResults {
   }
 
   /** Returns the part of a record that has a noisy score. */
-  public static Optional<RoundRecord.Privacy> scoreIn(Optional<RoundRecord> record) {
+  private static Optional<RoundRecord.Privacy> scoreIn(Optional<RoundRecord> record) {
     return record
         .map(RoundRecord::heldOut)
         .map(RoundRecord.HeldOut::privacy)

@@ -113,6 +113,11 @@ public record RoundRecord(
         metrics = StoredMetrics.withTodaysNames(metrics);
       }
     }
+
+    /** Whether a pause or a stop ended its task. The record's format has no key for that. */
+    public boolean wasHaltedByOperator() {
+      return reason != null && reason.endsWith("by its operator");
+    }
   }
 
   /**
@@ -210,7 +215,12 @@ public record RoundRecord(
       @JsonAlias("natsPerByte") Double loss,
       @JsonAlias("byteCount") Long exampleCount,
       Scores scores,
-      RightAnswers rightAnswers) {}
+      RightAnswers rightAnswers) {
+    /** Whether the site's data is in the total, also where only a masked sum has it. */
+    public boolean counts() {
+      return loss != null || state.equals(SummedScores.STATE);
+    }
+  }
 
   /**
    * What the sites of a private job report beside the loss. All but {@code persons} comes with the

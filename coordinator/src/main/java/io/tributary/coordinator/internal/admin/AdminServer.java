@@ -27,13 +27,12 @@ import io.tributary.coordinator.internal.reports.ComparedJobs;
 import io.tributary.coordinator.internal.reports.JobOverview;
 import io.tributary.coordinator.internal.reports.LiveSheet;
 import io.tributary.coordinator.internal.reports.ModelFacts;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.internal.scheduling.Sites;
 import io.tributary.coordinator.internal.views.JobHistories;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.internal.views.ShownLoss;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
@@ -281,18 +280,10 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             into.gauge(
                 "held.out.loss",
                 "Of the last round: nats, or the squared error of a scaled number",
-                loss(job, last),
+                RunResult.gaugedLoss(last, () -> PageServer.soon(jobs.spec(job.job()))),
                 run);
           });
     }
-  }
-
-  /** Only a loss of 0 can be a false one, so only then is the job read. */
-  private Double loss(JobView job, RoundRecord last) {
-    Double loss = last.heldOut() == null ? null : last.heldOut().loss();
-    return loss == null || loss != 0
-        ? loss
-        : ShownLoss.of(PageServer.soon(jobs.spec(job.job())), loss);
   }
 
   /** The jobs and their text, as {@code GET /v1/jobs} gives them to a steward. */

@@ -14,8 +14,8 @@ import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobResult;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.job.RoundRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,8 +68,8 @@ public final class JobFetch {
         out,
         unfinished -> {
           if (spec.asksStatistics()) {
-            RoundRecord.HeldOut found = statistics(details);
-            writeResult(unfinished, found.statistics(), found.statisticsText());
+            RunResult.Answered found = statistics(spec, details);
+            writeResult(unfinished, found.figures(), found.text());
           } else if (spec.analysis() != null) {
             JobResult result = analysis.get();
             writeResult(unfinished, result.analysis(), result.text());
@@ -89,11 +89,9 @@ public final class JobFetch {
     return job;
   }
 
-  private static RoundRecord.HeldOut statistics(JobDetails job) {
-    return job.status().history().stream()
-        .map(RoundRecord::heldOut)
-        .filter(each -> each != null && each.statistics() != null)
-        .findFirst()
+  private static RunResult.Answered statistics(JobSpec spec, JobDetails job) {
+    return RunResult.of(spec, job)
+        .statistics()
         .orElseThrow(() ->
             UserErrorException.failed(
                 "no site has given statistics: see `tributary job show " + job.job().job() + "`"));

@@ -4,8 +4,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.internal.Scored;
 import io.tributary.common.page.Sheet;
-import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.internal.results.Round;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,18 +18,18 @@ import java.util.stream.Collectors;
 final class ClassFigures {
   private ClassFigures() {}
 
-  /** Empty if a record's scores cover all classes. */
-  static Optional<String> coverage(JobSpec job, RoundRecord record) {
-    return Optional.ofNullable(record.heldOut().unscoredClasses())
-        .map(none -> {
-          int all = new JobClasses(job).names().size();
-          return "only %d of %d classes".formatted(all - JobClasses.ofHex(none).cardinality(), all);
-        });
+  /** Empty if a round's scores cover all classes. */
+  static Optional<String> coverage(Round round) {
+    int unscored = round.unscoredClasses().size();
+    if (unscored == 0) {
+      return Optional.empty();
+    }
+    int all = new JobClasses(round.job()).names().size();
+    return Optional.of("only %d of %d classes".formatted(all - unscored, all));
   }
 
-  /** Returns a table for the kept record. A continued job also shows the recall of its round 0. */
-  static List<Sheet.Section> table(
-      JobSpec job, Optional<RoundRecord> kept, List<RoundRecord> history) {
+  /** Returns a table for the kept round. A continued job also shows the recall of its round 0. */
+  static List<Sheet.Section> table(JobSpec job, Optional<Round> kept, List<Round> history) {
     Map<String, Scores.OfClass> now = byName(kept);
     if (now.isEmpty()) {
       return List.of();
@@ -39,11 +40,11 @@ final class ClassFigures {
                 .findFirst()
                 .filter(first ->
                     job.model().initialWeights() != null
-                        && first.outcome().equals("initial")
+                        && first.isInitial()
                         && !kept.equals(Optional.of(first))));
     JobClasses classes = new JobClasses(job);
     List<String> untrained =
-        kept.map(RoundRecord::untrainedClasses).map(classes::named).orElse(List.of());
+        kept.map(round -> round.record().untrainedClasses()).map(classes::named).orElse(List.of());
     List<String> heads =
         new ArrayList<>(List.of("class", "examples", "F1", "precision", "recall", "remark"));
     if (!before.isEmpty()) {
@@ -75,7 +76,7 @@ final class ClassFigures {
       rows.add(row);
     }
     String threshold =
-        kept.map(record -> record.heldOut().scores().threshold())
+        kept.map(round -> round.recorded().scores().threshold())
             .map(fitted -> ", at the fitted threshold " + fitted)
             .orElse("");
     return List.of(new Sheet.Table("Scores by class" + threshold, heads, rows));
@@ -113,10 +114,10 @@ final class ClassFigures {
     return new Sheet.Figure(score, Scores.shown(score, null));
   }
 
-  private static Map<String, Scores.OfClass> byName(Optional<RoundRecord> record) {
-    return record
-        .map(RoundRecord::heldOut)
-        .map(RoundRecord.HeldOut::scores)
+  private static Map<String, Scores.OfClass> byName(Optional<Round> round) {
+    return round
+        .map(Round::recorded)
+        .map(Scored::scores)
         .map(Scores::byClass)
         .orElse(List.of())
         .stream()

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.reports;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
@@ -38,11 +39,8 @@ final class JobCharts {
 
   /** The answer of a job that asks for statistics. */
   List<Section> statistics() {
-    return result.rounds().stream()
-        .limit(1)
-        .map(first -> first.record().heldOut())
-        .filter(first -> first != null && first.statistics() != null)
-        .<Section>map(first -> new Sheet.Text("Statistics", first.statisticsText()))
+    return result.statistics().stream()
+        .<Section>map(found -> new Sheet.Text("Statistics", found.text()))
         .toList();
   }
 
@@ -91,25 +89,18 @@ final class JobCharts {
   }
 
   /** The result of a job of statistics, a row for each column. */
-  static Optional<Section> columnTable(List<RoundRecord> records) {
-    return records.stream()
-        .findFirst()
-        .map(RoundRecord::heldOut)
-        .map(RoundRecord.HeldOut::statistics)
-        .map(all ->
+  Optional<Section> columnTable() {
+    List<String> heads =
+        List.of("column", "count", "missing", "mean", "standard deviation", "as of");
+    return result
+        .statistics()
+        .map(found ->
             new Sheet.Table(
-                "Columns",
-                List.of("column", "count", "missing", "mean", "standard deviation", "as of"),
-                all.columns().stream()
-                    .map(column ->
-                        Sheet.row(
-                            column.name(),
-                            column.count(),
-                            column.gaps(),
-                            column.mean(),
-                            column.deviation(),
-                            column.date()))
-                    .toList()));
+                "Columns", heads, found.figures().columns().stream().map(JobCharts::row).toList()));
+  }
+
+  private static List<Object> row(Statistics.Summary of) {
+    return Sheet.row(of.name(), of.count(), of.gaps(), of.mean(), of.deviation(), of.date());
   }
 
   private String title(Measure measure) {

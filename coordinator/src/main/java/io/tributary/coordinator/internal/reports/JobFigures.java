@@ -27,7 +27,6 @@ import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
-import io.tributary.coordinator.internal.views.ScoredSites;
 import io.tributary.coordinator.internal.views.SiteShares;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.BestRound;
@@ -132,13 +131,13 @@ public final class JobFigures {
           ? facts("analysis", job.analysis().method())
           : facts("result", "statistics");
     }
-    Optional<RoundRecord> kept = result.kept().map(Round::record);
+    Optional<Round> kept = result.kept();
     Scored all = result.after();
     Measure main = result.main();
     Map<String, Cell> facts = new LinkedHashMap<>();
     result
         .before()
-        .filter(first -> !result.kept().equals(Optional.of(first)))
+        .filter(first -> !kept.equals(Optional.of(first)))
         .flatMap(first -> first.all().get(main))
         .ifPresent(
             value -> facts.put(main.head(job) + " before", Cell.of(value.brief(), Look.SCORE)));
@@ -152,11 +151,11 @@ public final class JobFigures {
                         title(measure, kept),
                         Cell.of(value, measure == main ? Look.SCORE : Look.PLAIN))));
     if (all.answers() == null) {
-      kept.flatMap(record -> AnswerShares.of(record.heldOut()))
+      kept.flatMap(Round::answerShares)
           .ifPresent(shares ->
               facts.put(Measure.ANSWER_ACCURACY.title(job), Cell.of(shares.pooled(), Look.WARN)));
     }
-    if (result.kept().filter(Round::noiseHidesAuc).isPresent()) {
+    if (kept.filter(Round::noiseHidesAuc).isPresent()) {
       facts.put(Measure.AUC.title(job), Cell.of("hidden by noise", Look.WARN));
     }
     facts.putAll(
@@ -164,23 +163,20 @@ public final class JobFigures {
             "the model is",
             all.scores() == null ? null : all.scores().verdict(),
             "the scores cover",
-            kept.flatMap(record -> ClassFigures.coverage(job, record))
-                .map(text -> Cell.of(text, Look.WARN))
-                .orElse(null),
+            kept.flatMap(ClassFigures::coverage).map(text -> Cell.of(text, Look.WARN)).orElse(null),
             "validated on",
-            kept.map(RoundRecord::heldOut)
-                .filter(score -> score.loss() != null && !score.sites().isEmpty())
-                .map(score -> ScoredSites.of(view, score))
+            kept.filter(Round::isScoredBySites)
+                .map(round -> round.scoredSites(view))
                 .map(sites ->
                     Cell.of(sites.names(), sites.others().isEmpty() ? Look.PLAIN : Look.WARN))
                 .orElse(null)));
     return facts;
   }
 
-  private String title(Measure measure, Optional<RoundRecord> kept) {
+  private String title(Measure measure, Optional<Round> kept) {
     return measure.title(job)
         + kept.filter(any -> measure == Measure.LOSS && job.keep() == JobSpec.Keep.BEST)
-            .map(record -> " of round " + record.round())
+            .map(round -> " of round " + round.number())
             .orElse("");
   }
 
@@ -249,14 +245,12 @@ public final class JobFigures {
                 notes.stream().map(JobNote::text).toList()));
   }
 
-  static List<Section> answers(Optional<RoundRecord> kept) {
-    return kept.flatMap(record -> AnswerShares.of(record.heldOut()))
-        .map(AnswerShares::sections)
-        .orElse(List.of());
+  static List<Section> answers(Optional<Round> kept) {
+    return kept.flatMap(Round::answerShares).map(AnswerShares::sections).orElse(List.of());
   }
 
-  static List<Section> calibration(Optional<RoundRecord> kept) {
-    return ScoreSections.of(kept.map(record -> record.heldOut().scores()).orElse(null));
+  static List<Section> calibration(Optional<Round> kept) {
+    return ScoreSections.of(kept.map(round -> round.recorded().scores()).orElse(null));
   }
 
   /** What protects the updates, after these rounds. */

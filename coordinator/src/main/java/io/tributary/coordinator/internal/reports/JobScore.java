@@ -22,8 +22,6 @@ import io.tributary.coordinator.ledger.LedgerException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +55,7 @@ public record JobScore(
       if (job.analysis() != null) {
         return trees(job, view).flatMap(JobScore::ofTrees);
       }
-      return backwards(ledger.records(view.runId())) // so that only the newest are parsed
+      return ledger.records(view.runId()).reversed().stream() // so that only the newest are parsed
           .map(json -> RunResult.of(job, view, List.of(parsed(json))))
           .filter(result -> result.kept().isPresent())
           .findFirst()
@@ -83,7 +81,7 @@ public record JobScore(
   }
 
   private static Optional<JobScore> ofTrees(BoostedTrees trees) {
-    Double loss = trees.losses().get(trees.losses().size() - 1).validation();
+    Double loss = trees.losses().getLast().validation();
     Optional<BoostedTrees.Validation> found = Optional.ofNullable(trees.validation());
     return found
         .map(BoostedTrees.Validation::classification)
@@ -123,11 +121,7 @@ public record JobScore(
     }
     return value != null && baseline != null && value <= baseline
         ? "no better than " + (main == Measure.AUC ? "chance" : "the majority")
-        : ClassFigures.coverage(kept.job(), kept.record()).orElse(null);
-  }
-
-  private static <T> Stream<T> backwards(List<T> list) {
-    return IntStream.rangeClosed(1, list.size()).mapToObj(i -> list.get(list.size() - i));
+        : ClassFigures.coverage(kept).orElse(null);
   }
 
   private static RoundRecord parsed(String json) {

@@ -131,7 +131,7 @@ public final class LiveSheet {
     }
     sections.add(ResultTab.RESULT);
     sections.addAll(conclusion(view));
-    JobCharts.columnTable(history).ifPresent(sections::add);
+    new JobCharts(result).columnTable().ifPresent(sections::add);
     sections.addAll(answer);
     sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
     sections.addAll(belowAnswer);

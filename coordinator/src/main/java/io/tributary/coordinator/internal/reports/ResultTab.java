@@ -10,7 +10,6 @@ import io.tributary.common.page.Sheet;
 import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobNote;
-import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +27,12 @@ final class ResultTab {
 
   private final RunResult result;
   private final JobSpec job;
-  private final Optional<RoundRecord> kept;
+  private final Optional<Round> kept;
 
   ResultTab(RunResult result) {
     this.result = result;
     this.job = result.job();
-    this.kept = result.kept().map(Round::record);
+    this.kept = result.kept();
   }
 
   /** Returns the curves, a classifier's ROC curve, and the main score of each site. */
@@ -50,7 +49,7 @@ final class ResultTab {
 
   /** Returns the tables and the notes that follow. */
   List<Sheet.Section> details() {
-    List<Sheet.Section> sections = new ArrayList<>(ClassFigures.table(job, kept, result.records()));
+    List<Sheet.Section> sections = new ArrayList<>(ClassFigures.table(job, kept, result.rounds()));
     calibration().filter(section -> !(section instanceof Sheet.Drawing)).forEach(sections::add);
     JobFigures.answers(kept)
         .forEach(section ->
@@ -84,12 +83,11 @@ final class ResultTab {
   }
 
   private Optional<Sheet.Section> bySite() {
-    Map<String, Scored> after = result.kept().map(Round::bySite).orElse(Map.of());
+    Map<String, Scored> after = kept.map(Round::bySite).orElse(Map.of());
     if (after.isEmpty()) {
       return Optional.empty();
     }
-    Optional<Round> first =
-        result.before().filter(round -> !result.kept().equals(Optional.of(round)));
+    Optional<Round> first = result.before().filter(round -> !kept.equals(Optional.of(round)));
     Map<String, Scored> before = first.map(Round::bySite).orElse(Map.of());
     Measure main = result.main();
     List<Measure> others =

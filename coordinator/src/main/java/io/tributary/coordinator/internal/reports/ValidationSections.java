@@ -15,7 +15,6 @@ import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobViews;
-import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +42,7 @@ final class ValidationSections {
     JobFigures figures = ofJob.with(scoring);
     JobView view = validation.job();
     RunResult result = RunResult.of(scoring, validation);
-    Optional<RoundRecord> record = result.kept().map(Round::record);
+    Optional<Round> kept = result.kept();
     Map<String, Cell> facts =
         Sheet.facts(
             "job", view.job(), "state", figures.state(JobViews.state(view), 0, view.reason()));
@@ -51,10 +50,10 @@ final class ValidationSections {
     facts.put("how", Cell.of(ExternalValidation.legend(job)));
     List<Section> parts = new ArrayList<>();
     JobWaits.absent(view).ifPresent(parts::add);
-    result.kept().ifPresent(round -> parts.add(bySite(scoring, round)));
-    parts.addAll(JobFigures.answers(record));
-    parts.addAll(ClassFigures.table(scoring, record, List.of()));
-    parts.addAll(JobFigures.calibration(record));
+    kept.ifPresent(round -> parts.add(bySite(scoring, round)));
+    parts.addAll(JobFigures.answers(kept));
+    parts.addAll(ClassFigures.table(scoring, kept, List.of()));
+    parts.addAll(JobFigures.calibration(kept));
     List<Section> sections = new ArrayList<>();
     sections.add(new Sheet.Facts(ExternalValidation.TITLE, facts));
     parts.forEach(part -> sections.add(retitled(part)));

@@ -4,6 +4,7 @@ import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.Sheet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -11,7 +12,7 @@ import java.util.TreeMap;
 public final class Curve {
   private final Measure measure;
   private final List<Sheet.Point> points = new ArrayList<>();
-  private List<Object> judgesBefore = List.of(); // who has evaluated, and on how many examples
+  private List<Map.Entry<String, Long>> scorersBefore = List.of();
 
   public Curve(Measure measure) {
     this.measure = measure;
@@ -40,8 +41,7 @@ public final class Curve {
             Double value = scored.value(measure);
             if (value != null) {
               List<Sheet.Point> own = sites.computeIfAbsent(site, any -> new ArrayList<>());
-              boolean joined =
-                  !own.isEmpty() && round.number() - own.get(own.size() - 1).round() <= every;
+              boolean joined = !own.isEmpty() && round.number() - own.getLast().round() <= every;
               own.add(new Sheet.Point(round.number(), value, joined));
             }
           });
@@ -57,14 +57,10 @@ public final class Curve {
     } else if (round.isSolve()) {
       points.clear();
     }
-    List<Object> judges = new ArrayList<>();
-    if (measure != Measure.TRAINING_LOSS) {
-      round.record().heldOut().sites().stream()
-          .filter(site -> site.loss() != null)
-          .forEach(site -> judges.addAll(List.of(site.site(), site.exampleCount())));
-    }
-    points.add(new Sheet.Point(round.number(), value, judges.equals(judgesBefore)));
-    judgesBefore = judges;
+    List<Map.Entry<String, Long>> scorers =
+        measure == Measure.TRAINING_LOSS ? List.of() : round.scorers();
+    points.add(new Sheet.Point(round.number(), value, scorers.equals(scorersBefore)));
+    scorersBefore = scorers;
   }
 
   public List<Sheet.Point> points() {

@@ -2,20 +2,23 @@ package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.Measured;
 import io.tributary.common.job.internal.Scored;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.store.Json;
-import io.tributary.coordinator.internal.views.ShownLoss;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.AnswerShares;
 import io.tributary.coordinator.job.PrivateResults;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.job.ShownRound;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +80,7 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
     Scored all = recorded();
     Double exacter = all.value(Measure.CAPPED_LOSS);
     if (exacter != null) {
-      return all.withLoss(ShownLoss.of(job, exacter));
+      return all.withLoss(shown(job, exacter));
     }
     return isEvaluated() && PrivateResults.isMostlyNoise(job, record.heldOut())
         ? all.withLoss(null)
@@ -91,12 +94,26 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
         ? new Scored(null, null, trainingLoss(record.sites()), null, null, Map.of(), null)
         : new Scored(
             held.exampleCount(),
-            ShownLoss.of(job, held.loss()),
+            shown(job, held.loss()),
             trainingLoss(record.sites()),
             held.scores(),
             AnswerShares.uncounted(held).isEmpty() ? held.rightAnswers() : null,
             noisy(held.privacy()),
             held.whyNoLoss());
+  }
+
+  /**
+   * Withholds a loss that would read as a perfect model. Statistics and analyses record a 0 in
+   * place of a loss, and a site reports 0 if noise takes its loss below that.
+   */
+  static @Nullable Double shown(JobSpec job, @Nullable Double loss) {
+    boolean hasNone = job.asksStatistics() || job.analysis() != null;
+    return loss == null || hasNone || (Measure.isNoisy(job) && loss == 0) ? null : loss;
+  }
+
+  /** Returns the loss as it is stored, which a summary's JSON has even where it is a false 0. */
+  public @Nullable Double storedLoss() {
+    return isEvaluated() ? record.heldOut().loss() : null;
   }
 
   private static Map<Measure, Measured> noisy(RoundRecord.@Nullable Privacy found) {
@@ -117,6 +134,63 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
   public boolean noiseHidesAuc() {
     RoundRecord.Privacy found = isEvaluated() ? record.heldOut().privacy() : null;
     return found != null && found.aucInterval() != null && found.auc() == null;
+  }
+
+  /** Says what a private job's score is, and how to read its losses. */
+  public String privateRemark() {
+    return PrivateResults.remark(job, Optional.of(record));
+  }
+
+  /** Empty unless the evaluation has counted whole answers. */
+  public Optional<AnswerShares> answerShares() {
+    return AnswerShares.of(record.heldOut());
+  }
+
+  /** Returns whose data the scores of an evaluated round cover. */
+  public ScoredSites scoredSites(JobView view) {
+    return ScoredSites.of(view, record.heldOut());
+  }
+
+  /** Whether the sites, and no test set, gave the round a loss. */
+  public boolean isScoredBySites() {
+    return storedLoss() != null && !reports().isEmpty();
+  }
+
+  /** Names the classes that no scored example has. */
+  public List<String> unscoredClasses() {
+    String none = isEvaluated() ? record.heldOut().unscoredClasses() : null;
+    return none == null ? List.of() : new JobClasses(job).named(none);
+  }
+
+  /** Returns who gave a loss, and on how many examples. Only equal sets give comparable scores. */
+  List<Map.Entry<String, Long>> scorers() {
+    return reports().stream()
+        .filter(site -> site.loss() != null)
+        .map(site -> Map.entry(site.site(), site.exampleCount()))
+        .toList();
+  }
+
+  /** Says of each site that failed in this attempt or its evaluation what went wrong. */
+  Map<String, String> troubles() {
+    Map<String, String> troubles = new HashMap<>();
+    for (RoundRecord.SiteLoss site : reports()) {
+      if (site.loss() == null && site.reason() != null) {
+        troubles.put(
+            site.site(),
+            "%s in the evaluation of round %s: %s"
+                .formatted(site.state(), number(), site.reason()));
+      }
+    }
+    for (RoundRecord.Site site : record.sites()) {
+      if (site.reason() != null && !site.wasHaltedByOperator()) {
+        troubles.put(site.site(), site.state() + " in round " + number() + ": " + site.reason());
+      }
+    }
+    return troubles;
+  }
+
+  private List<RoundRecord.SiteLoss> reports() {
+    return isEvaluated() ? record.heldOut().sites() : List.of();
   }
 
   /** Returns the record for programs, with every score by its name. */
@@ -143,13 +217,12 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
     Map<String, List<RoundRecord.Site>> trained =
         record.sites().stream().collect(Collectors.groupingBy(RoundRecord.Site::site));
     Map<String, Scored> sites = new LinkedHashMap<>();
-    for (RoundRecord.SiteLoss site :
-        isEvaluated() ? record.heldOut().sites() : List.<RoundRecord.SiteLoss>of()) {
+    for (RoundRecord.SiteLoss site : reports()) {
       sites.put(
           site.site(),
           new Scored(
               site.exampleCount(),
-              ShownLoss.of(job, site.loss()),
+              shown(job, site.loss()),
               trainingLoss(trained.getOrDefault(site.site(), List.of())),
               site.scores(),
               site.rightAnswers(),

@@ -1,12 +1,12 @@
 package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.Measure;
 import io.tributary.common.job.internal.Scored;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  * @param kept the round of the job's model, unless that has not been evaluated
  */
 public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
+  /** The statistics of so many sites, and the text that also says who has not answered. */
+  public record Answered(Statistics figures, int sites, String text) {}
+
+  /** A loss on the data of some of the sites that were asked. */
+  public record LiveLoss(double value, long sites, int asked) {}
+
   /** Takes the newest model as the job's. */
   public static RunResult of(JobSpec job, List<RoundRecord> records) {
     List<Round> rounds = records.stream().map(record -> new Round(job, record)).toList();
@@ -35,7 +41,7 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
 
   public static RunResult of(JobSpec job, JobView view, List<RoundRecord> records) {
     RunResult all = of(job, records);
-    return keepsBest(job, JobViews.state(view)) ? all.keeping(view.modelDigest()) : all;
+    return keepsBest(job, ShownState.of(view.state())) ? all.keeping(view.modelDigest()) : all;
   }
 
   public static RunResult of(JobSpec job, JobDetails details) {
@@ -59,10 +65,7 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
   }
 
   private static Optional<Round> newest(List<Round> rounds, Predicate<Round> wanted) {
-    return IntStream.rangeClosed(1, rounds.size())
-        .mapToObj(back -> rounds.get(rounds.size() - back))
-        .filter(wanted)
-        .findFirst();
+    return rounds.reversed().stream().filter(wanted).findFirst();
   }
 
   /** Returns the kept round if it has such scores, and else the newest that has. */
@@ -113,25 +116,56 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
   /** Returns the newest trouble of each site. */
   public Map<String, String> troubles() {
     Map<String, String> troubles = new HashMap<>();
-    for (Round round : rounds) {
-      RoundRecord record = round.record();
-      for (RoundRecord.SiteLoss site :
-          round.isEvaluated() ? record.heldOut().sites() : List.<RoundRecord.SiteLoss>of()) {
-        if (site.loss() == null && site.reason() != null) {
-          troubles.put(
-              site.site(),
-              "%s in the evaluation of round %s: %s"
-                  .formatted(site.state(), round.number(), site.reason()));
-        }
-      }
-      for (RoundRecord.Site site : record.sites()) {
-        // A stored record tells a pause from a failure only by its words.
-        if (site.reason() != null && !site.reason().endsWith("by its operator")) {
-          troubles.put(
-              site.site(), site.state() + " in round " + round.number() + ": " + site.reason());
-        }
-      }
-    }
+    rounds.forEach(round -> troubles.putAll(round.troubles()));
     return troubles;
+  }
+
+  /** Returns what the sites answered to a job that asks for statistics. */
+  public Optional<Answered> statistics() {
+    return rounds.stream()
+        .map(round -> round.record().heldOut())
+        .filter(found -> found != null && found.statistics() != null)
+        .findFirst()
+        .map(found ->
+            new Answered(
+                found.statistics(),
+                (int) found.sites().stream().filter(site -> site.loss() != null).count(),
+                found.statisticsText()));
+  }
+
+  /** Compares one of the job's models with the model that the job continues. */
+  public Optional<String> changeUntil(String modelDigest) {
+    return newest(
+            rounds.stream().skip(1).toList(),
+            round -> round.isEvaluated() && round.record().modelDigest().equals(modelDigest))
+        .flatMap(later ->
+            ContinuedScores.sentence(
+                job, rounds.getFirst().record().heldOut(), later.record().heldOut()));
+  }
+
+  /** Whether these records' losses have noise, so that {@link #liveLoss} needs their job. */
+  public static boolean arePrivate(List<RoundRecord> records) {
+    return records.stream()
+        .map(RoundRecord::heldOut)
+        .anyMatch(found -> found != null && found.privacy() != null);
+  }
+
+  /** Returns a round's loss for one who follows a job, and has fetched it only if it is private. */
+  public static Optional<LiveLoss> liveLoss(RoundRecord record, @Nullable JobSpec privateJob) {
+    RoundRecord.HeldOut found = record.heldOut();
+    if (found == null || found.statistics() != null) {
+      return Optional.empty();
+    }
+    long counted = found.sites().stream().filter(RoundRecord.SiteLoss::counts).count();
+    return Optional.ofNullable(
+            privateJob == null ? found.loss() : new Round(privateJob, record).all().loss())
+        .filter(loss -> loss != 0) // which may be noise that was cut off
+        .map(loss -> new LiveLoss(loss, counted, found.sites().size()));
+  }
+
+  /** Returns a round's loss for monitoring. Only a 0 can be false, so only then is the job read. */
+  public static @Nullable Double gaugedLoss(RoundRecord record, Supplier<JobSpec> job) {
+    Double loss = record.heldOut() == null ? null : record.heldOut().loss();
+    return loss == null || loss != 0 ? loss : Round.shown(job.get(), loss);
   }
 }

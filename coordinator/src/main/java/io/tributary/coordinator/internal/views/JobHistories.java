@@ -10,6 +10,8 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.BaseModel;
+import io.tributary.coordinator.internal.results.CardScores;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -22,15 +24,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Puts the history of a job's model together, from the ledger and the home. For any thread. */
@@ -187,96 +186,18 @@ public final class JobHistories {
     List<PlanNote> plan =
         new StoredPlans(home)
             .notes(job).stream().flatMap(note -> note.after(sites.keySet()).stream()).toList();
-    return withReports(
+    Optional<Round> round = own.map(record -> new Round(job.spec(), record));
+    return CardScores.withReports(
             Kinds.with(withClasses(job, own), "plan", plan), records, own, sites.keySet())
         .withThreshold(
-            own.map(RoundRecord::heldOut)
-                .map(RoundRecord.HeldOut::scores)
+            round
+                .map(kept -> kept.recorded().scores())
                 .map(Scores::threshold)
                 .orElse(settings(job).threshold()))
         .at(
             rounds,
             new TrainingJob.Sites(
                 sites.size(), Collections.frequency(sites.values(), rounds), sites),
-            own.map(RoundRecord::heldOut)
-                .filter(scored -> scored.loss() != null)
-                .map(scored -> evaluation(job, scored))
-                .orElse(null));
-  }
-
-  /** A claim that would make the model look more private needs the report of every contributor. */
-  private static TrainingJob withReports(
-      TrainingJob job,
-      List<RoundRecord> records,
-      Optional<RoundRecord> own,
-      Set<String> contributors) {
-    DpSgd promise = job.dpSgd();
-    if (promise == null) {
-      return job;
-    }
-    Optional<RoundRecord.Privacy> ofAll =
-        own.map(RoundRecord::heldOut)
-            .filter(scored ->
-                scored.sites().stream()
-                    .filter(site -> site.loss() != null)
-                    .map(RoundRecord.SiteLoss::site)
-                    .collect(Collectors.toSet())
-                    .containsAll(contributors))
-            .map(RoundRecord.HeldOut::privacy);
-    boolean rows =
-        records.stream()
-            .map(RoundRecord::heldOut)
-            .anyMatch(scored ->
-                scored != null && scored.privacy() != null && !scored.privacy().persons());
-    return Kinds.with(
-        job,
-        "dp-sgd",
-        promise.reported(
-            (rows || ofAll.isPresent()) ? !rows : null,
-            ofAll.map(RoundRecord.Privacy::renyiCosts).orElse(null)));
-  }
-
-  private static TrainingJob.Evaluation evaluation(JobRow job, RoundRecord.HeldOut scored) {
-    Map<String, Double> values = new LinkedHashMap<>();
-    values.put("loss", scored.loss());
-    Scores scores = scored.scores();
-    if (scores != null) {
-      values.put("accuracy", scores.accuracy());
-      values.put("balanced_accuracy", scores.balancedAccuracy());
-      values.put("macro_f1", scores.macroF1());
-      values.put("roc_auc", scores.auc());
-      values.put("f1", scores.f1());
-      values.put("precision", scores.precision());
-      values.put("recall", scores.recall());
-      values.put("rmse", scores.rmse());
-      values.put("r_squared", scores.r2());
-      values.put("pearsonr", scores.pearson());
-    }
-    if (scored.rightAnswers() != null
-        && scored.sites().stream()
-            .allMatch(site -> site.loss() == null || site.rightAnswers() != null)) {
-      values.put("answer_accuracy", scored.rightAnswers().share());
-      Optional.ofNullable(scored.rightAnswers().calls())
-          .ifPresent(calls -> values.put("call_accuracy", calls.share()));
-    }
-    RoundRecord.Privacy noisy = scored.privacy();
-    if (noisy != null && noisy.auc() != null) {
-      values.put("roc_auc", noisy.auc());
-      values.put("roc_auc_lower_95", noisy.aucInterval().lower());
-      values.put("roc_auc_upper_95", noisy.aucInterval().upper());
-    }
-    if (noisy != null && noisy.value() != null) {
-      String name = noisy.metric().replace('-', '_');
-      values.put(name, noisy.value());
-      values.put(name + "_lower_95", noisy.interval().lower());
-      values.put(name + "_upper_95", noisy.interval().upper());
-    }
-    values.values().removeIf(value -> value == null || !Double.isFinite(value));
-    long sites = scored.sites().stream().filter(ScoredSites::counts).count();
-    return new TrainingJob.Evaluation(
-        job.spec().evaluatesOnTest() ? 0 : (int) sites,
-        scored.exampleCount(),
-        values,
-        JobViews.keepsBest(job));
+            round.flatMap(kept -> CardScores.of(kept, JobViews.keepsBest(job))).orElse(null));
   }
 }

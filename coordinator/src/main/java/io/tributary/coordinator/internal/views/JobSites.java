@@ -60,7 +60,7 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
     if (ended && job.spec().rounds() == 0) { // its one evaluation is all its work
       for (RoundRecord record : JobViews.records(ledger, job)) {
         for (RoundRecord.SiteLoss site : record.heldOut().sites()) {
-          if (ScoredSites.counts(site)) {
+          if (site.counts()) {
             taking.add(site.site());
           } else {
             missing.put(site.site(), Objects.toString(site.reason(), site.state()));

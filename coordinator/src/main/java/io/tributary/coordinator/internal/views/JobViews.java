@@ -5,7 +5,6 @@ import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.PlanNote;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.model.KebabCase;
@@ -14,6 +13,8 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.BoundedSites;
 import io.tributary.coordinator.job.DataCoverage;
@@ -215,8 +216,7 @@ public final class JobViews {
 
   /** Whether a job now gives its best checkpoint in place of its newest. */
   static boolean keepsBest(JobRow row) {
-    return row.spec().keep() == JobSpec.Keep.BEST
-        && (row.state() == JobState.COMPLETED || row.state() == JobState.STOPPED);
+    return RunResult.keepsBest(row.spec(), row.shownState());
   }
 
   /**
@@ -413,22 +413,22 @@ public final class JobViews {
     List<RoundRecord> records = records(ledger, row);
     BestRound best = new BestRound(row.spec(), records);
     boolean completed = row.state() == JobState.COMPLETED;
-    RoundRecord.HeldOut last =
+    Round last =
         best.keptIn(row.shownState())
             .filter(record ->
                 record.modelDigest().equals(keptDigest(row, head))
                     || completed
                     || JobRounds.describes(record, row, head))
-            .map(RoundRecord::heldOut)
+            .map(record -> new Round(row.spec(), record))
             .orElse(null);
-    String noLoss = last == null ? null : last.whyNoLoss();
+    String noLoss = last == null ? null : last.recorded().reason();
     return new JobSummary(
         row.name(),
         row.shownState().toString(),
         row.reason().isEmpty() ? noLoss : row.reason(),
         JobRounds.done(ledger, row, head),
-        last == null ? null : records.get(0).heldOut().loss(),
-        last == null ? null : last.loss(),
+        last == null ? null : new Round(row.spec(), records.getFirst()).storedLoss(),
+        last == null ? null : last.storedLoss(),
         keptDigest(row, head),
         modelDirectory(row, head),
         0,
@@ -436,7 +436,7 @@ public final class JobViews {
         0,
         null,
         null,
-        last == null ? null : last.scores(),
+        last == null ? null : last.recorded().scores(),
         best.remark(completed));
   }
 

@@ -10,6 +10,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.program.Trait;
+import io.tributary.coordinator.internal.results.Round;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.ImportedModels;
 import java.nio.file.Path;
@@ -52,11 +53,7 @@ final class ModelClasses {
             untrained,
             ClassMatch.beside(absent, untrained),
             ClassMatch.beside(earlier, classes.names()),
-            record
-                .map(RoundRecord::heldOut)
-                .map(RoundRecord.HeldOut::unscoredClasses)
-                .map(classes::named)
-                .orElse(List.of()),
+            record.map(kept -> new Round(job, kept).unscoredClasses()).orElse(List.of()),
             job.protectsRecords()
                 || (!untrained.isEmpty() && before.filter(ClassCoverage::noisy).isPresent()),
             !Trait.KEEPS_CLASSES.holdsFor(job));

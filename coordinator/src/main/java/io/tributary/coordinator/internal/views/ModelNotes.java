@@ -9,6 +9,8 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.internal.results.Round;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
@@ -49,21 +51,22 @@ public final class ModelNotes {
 
   /** Asks for the newest records only of a job that goes on. */
   public Found of(JobRow job, Supplier<List<RoundRecord>> recent) {
-    Optional<RoundRecord> newest =
+    Optional<Round> newest =
         job.state().isEnded()
             ? Optional.empty()
             : recent.get().stream()
-                .filter(record -> record.heldOut() != null && !record.outcome().equals("initial"))
+                .map(record -> new Round(job.spec(), record))
+                .filter(round -> round.isEvaluated() && !round.isInitial())
                 .reduce((older, newer) -> newer);
     List<Object> key =
         List.of(
             job.runId(),
             job.state(),
             StoredRemarks.changes(),
-            newest.map(RoundRecord::untrainedClasses),
-            newest.map(record -> record.heldOut().unscoredClasses()));
+            newest.map(round -> round.record().untrainedClasses()),
+            newest.map(Round::unscoredClasses));
     try {
-      return known.computeIfAbsent(key, any -> read(job, newest));
+      return known.computeIfAbsent(key, any -> read(job, newest.map(Round::record)));
     } catch (UserErrorException e) {
       return new Found(
           List.of(JobNote.warning("The model's history is not known: " + e.getMessage())),
@@ -134,12 +137,7 @@ public final class ModelNotes {
     if (newHead || (file.history().jobs().size() < 2 && !Trait.KEEPS_CLASSES.holdsFor(spec))) {
       return Optional.empty();
     }
-    List<RoundRecord> records = JobViews.records(ledger, job);
-    return records.stream()
-        .skip(1)
-        .filter(record -> record.heldOut() != null && record.modelDigest().equals(file.weights()))
-        .reduce((older, newer) -> newer)
-        .flatMap(kept -> ContinuedScores.sentence(spec, records.get(0).heldOut(), kept.heldOut()));
+    return RunResult.of(spec, JobViews.records(ledger, job)).changeUntil(file.weights());
   }
 
   private List<String> sitesThatSay(JobRow job, Predicate<StoredRemarks.Remark> said) {

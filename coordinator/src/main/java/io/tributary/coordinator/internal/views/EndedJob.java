@@ -1,6 +1,6 @@
-package io.tributary.coordinator.internal.results;
+package io.tributary.coordinator.internal.views;
 
-import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;

@@ -1,4 +1,4 @@
-package io.tributary.coordinator.internal.views;
+package io.tributary.coordinator.internal.results;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.Measure;
@@ -20,8 +20,8 @@ final class ContinuedScores {
     List<RoundRecord.SiteLoss> old = shared(before, after);
     List<RoundRecord.SiteLoss> now = shared(after, before);
     if (old.isEmpty()
-        || ShownLoss.of(job, loss(old)) == null
-        || ShownLoss.of(job, loss(now)) == null) {
+        || Round.shown(job, loss(old)) == null
+        || Round.shown(job, loss(now)) == null) {
       return Optional.empty();
     }
     boolean whole = examples(old) == before.exampleCount() && examples(now) == after.exampleCount();

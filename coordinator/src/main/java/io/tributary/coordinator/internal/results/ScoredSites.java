@@ -1,6 +1,5 @@
-package io.tributary.coordinator.internal.views;
+package io.tributary.coordinator.internal.results;
 
-import io.tributary.common.exchange.SummedScores;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.round.Attendance;
@@ -15,7 +14,7 @@ import java.util.TreeSet;
  *     record does not know of it.
  */
 public record ScoredSites(List<String> covered, List<String> others) {
-  public static ScoredSites of(JobView job, RoundRecord.HeldOut score) {
+  static ScoredSites of(JobView job, RoundRecord.HeldOut score) {
     Set<String> others = new TreeSet<>();
     score.sites().forEach(site -> others.add(site.site()));
     if (job.sites() != null) {
@@ -25,13 +24,12 @@ public record ScoredSites(List<String> covered, List<String> others) {
       others.addAll(job.missingSites().keySet());
     }
     List<String> covered =
-        score.sites().stream().filter(ScoredSites::counts).map(RoundRecord.SiteLoss::site).toList();
+        score.sites().stream()
+            .filter(RoundRecord.SiteLoss::counts)
+            .map(RoundRecord.SiteLoss::site)
+            .toList();
     covered.forEach(others::remove);
     return new ScoredSites(covered, List.copyOf(others));
-  }
-
-  public static boolean counts(RoundRecord.SiteLoss site) {
-    return site.loss() != null || site.state().equals(SummedScores.STATE);
   }
 
   public int total() {
