@@ -51,10 +51,10 @@
     <picocli.version>4.7.7</picocli.version>
     <language-detector.version>0.6</language-detector.version>
     <guava.version>33.8.0-jre</guava.version>
-    <!-- The profile lint uses these three. -->
+    <!-- The profile lint uses these three. The checks that are off concern only style. -->
     <lint.skip>false</lint.skip>
     <javac.strict>-Werror</javac.strict>
-    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF ${nullaway}</javac.checks>
+    <javac.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -Xep:ExposedPrivateType:OFF ${nullaway}</javac.checks>
     <!-- Tests are left out, and picocli sets the fields that it knows. -->
     <nullaway>-XepOpt:NullAway:AnnotatedPackages=io.tributary -XepOpt:NullAway:UnannotatedSubPackages=io.tributary.(${before.nullaway.packages}).[A-Z]\w*,io.tributary.(${before.nullaway.classes}),\S*(Test|IT|Rehearsal) -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine</nullaway>
     <nullaway.version>0.14.4</nullaway.version>

@@ -120,7 +120,8 @@
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
-      <version>3.0.9</version>
+      <!-- The line for Jackson 2. -->
+      <version>2.0.8</version>
       <scope>test</scope>
     </dependency>
     <!-- Drivers that a site brings itself. -->
