@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.client.train.internal.data.ScoringSet;
@@ -75,7 +76,10 @@ class DatasetContractTest {
   /** Running text is dealt by paragraphs, which are its records only in a private job. */
   private static LongStream identities(DataKind kind, JobSpec job, SiteData data) {
     return Datasets.of(
-            job, kind == DataKind.RUNNING_TEXT ? SiteData.ofParagraphs(data.texts().bytes()) : data)
+            job,
+            kind == DataKind.RUNNING_TEXT
+                ? SiteTexts.ofParagraphs(((SiteTexts) data).texts().bytes())
+                : data)
         .identities();
   }
 

@@ -11,6 +11,7 @@ import io.tributary.client.data.Records;
 import io.tributary.client.data.Resize;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.images.Pixels;
 import io.tributary.client.data.images.Preprocessing;
 import io.tributary.client.data.images.RandomChanges;
@@ -108,7 +109,7 @@ class ImageDataTest {
             listed(ImageSites.table(directory, 0, 200, "label", ImageSites::label)),
             "resize",
             new Resize(16, 16));
-    SiteData data = SiteData.read(source, null);
+    SiteTable data = (SiteTable) SiteData.read(source, null);
     for (long seed = 0; seed < 5; seed++) {
       JobSpec job =
           JobSpec.fromYaml(

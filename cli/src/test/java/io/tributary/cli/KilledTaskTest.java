@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalUpdate;
@@ -117,7 +118,7 @@ class KilledTaskTest implements TaskControl {
   void soDoesTheEvaluationOfALanguageModel() throws IOException {
     prepare(DataKind.RUNNING_TEXT, "data: {held-out-share: 0.5}");
     data =
-        SiteData.ofParagraphs(
+        SiteTexts.ofParagraphs(
             IntStream.range(0, 12_000)
                 .mapToObj(Integer::toString)
                 .collect(Collectors.joining(" "))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.internal.data.Datasets;
@@ -131,7 +132,8 @@ class PatientIdsTest {
         "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}, patient-ids: %s}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}";
     for (long seed = 0; seed < 5; seed++) {
       JobSpec job = JobSpec.fromYaml(yaml.formatted(seed, true));
-      assertThat(data.examples(job, true, problem -> {}).heldOut().count() % 4).isZero();
+      assertThat(((SiteTable) data).examples(job, true, problem -> {}).heldOut().count() % 4)
+          .isZero();
       assertThat(Datasets.of(job, data).groups()).hasSize(20);
     }
     assertThat(warnings(JobSpec.fromYaml(yaml.formatted(0, false)), data))

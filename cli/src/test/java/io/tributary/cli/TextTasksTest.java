@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.targets.TargetTexts;
 import io.tributary.client.train.DataForJob;
 import io.tributary.common.job.JobSpec;
@@ -129,7 +130,7 @@ class TextTasksTest extends ExampleFederation {
             null);
     List<Integer> filled = new ArrayList<>();
     for (int record : List.of(0, 1, 2)) {
-      TargetTexts.of(job, data.texts())
+      TargetTexts.of(job, ((SiteTexts) data).texts())
           .fill(
               record,
               false,

@@ -9,11 +9,10 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataReading;
 import io.tributary.client.data.FileLayout;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataChecks;
@@ -114,7 +113,7 @@ public record DataReport(
     if (reading.dataset() == null) {
       return withoutTexts(reading);
     }
-    SiteData data = SiteData.of(reading.dataset(), site.tokenizerPath(), limits);
+    SiteTexts data = SiteTexts.of(reading.dataset(), site.tokenizerPath());
     ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
     TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = data.by(TextModelConfig.BYTES).orElseThrow().copies();
@@ -143,7 +142,7 @@ public record DataReport(
         reading.rows(),
         reading.emptyTexts(),
         reading.dataset().textCount(),
-        StoredTexts.of(reading.dataset()).size(),
+        reading.dataset().store().size(),
         copies,
         chats != null && chats.contextLength() == null
             ? TextModelConfig.BYTES
@@ -198,7 +197,7 @@ public record DataReport(
         .toList();
   }
 
-  private static String tokenizerOf(SiteData data, JobSpec job) {
+  private static String tokenizerOf(SiteTexts data, JobSpec job) {
     return job != null
             && job.modelConfig() instanceof TextModelConfig
             && (job.model().base() != null
@@ -208,14 +207,14 @@ public record DataReport(
         : data.tokenizer();
   }
 
-  private static TokenizedTexts counted(SiteData data, JobSpec job) {
+  private static TokenizedTexts counted(SiteTexts data, JobSpec job) {
     return (job != null && job.model().base() != null
             ? data.readBy(job.model().textConfig())
             : data.by(tokenizerOf(data, job)))
         .orElseThrow();
   }
 
-  private static DataForJob forJob(SiteConfig site, JobSpec job, SiteData data) {
+  private static DataForJob forJob(SiteConfig site, JobSpec job, SiteTexts data) {
     Optional<String> objection = PolicyChecks.objectionToModel(site.policy(), job);
     JobSpec chosen = job;
     if (objection.isEmpty()) {

@@ -4,7 +4,7 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.FileLayout;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.ImageColumns;
@@ -77,7 +77,7 @@ public record TableReport(
   public static TableReport of(SiteConfig config, JobSpec job) {
     SiteConfig site = config.forDataset(job == null ? null : job.dataset());
     Table table = Table.read(site.data(), DataLimits.standard());
-    SiteData data = new SiteData(table, null);
+    SiteTable data = new SiteTable(table, null);
     List<Column> columns = new ArrayList<>();
     for (Table.Column column : table.columns()) {
       DoubleSummaryStatistics numbers = column.numbers();

@@ -266,7 +266,10 @@ abstract class Demo<R> {
   }
 
   static SimulationResult simulate(
-      JobSpec job, SortedMap<SiteName, SiteData> sites, Path out, SimulationListener audience)
+      JobSpec job,
+      SortedMap<SiteName, ? extends SiteData> sites,
+      Path out,
+      SimulationListener audience)
       throws IOException {
     SortedMap<SiteName, SimulatedData.Site> given = new TreeMap<>();
     sites.forEach((name, table) ->

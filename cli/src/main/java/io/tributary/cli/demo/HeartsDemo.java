@@ -7,6 +7,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.common.config.ConfigReader;
@@ -166,14 +167,14 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     var unusedChecked = PriceOfPrivacy.rules(epsilon);
     return inDirectory(directory -> {
       DataSource reading = SiteConfig.read(examples.resolve("site.yaml")).data();
-      SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+      SortedMap<SiteName, SiteTable> sites = new TreeMap<>();
       for (Hospital hospital : HOSPITALS) {
         Path file =
             Files.write(
                 Files.createDirectories(directory).resolve(hospital.file()), patients(hospital));
         sites.put(
             new SiteName(hospital.site()),
-            SiteData.read(Kinds.with(reading, "path", file.toString()), null));
+            (SiteTable) SiteData.read(Kinds.with(reading, "path", file.toString()), null));
       }
       JobSpec noisy = JobSpec.read(examples.resolve("private.yaml"));
       JobSpec plain = Kinds.with(JobSpec.read(examples.resolve("job.yaml")), "data", noisy.data());
@@ -195,12 +196,12 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
   private void requireSimulated(JobSpec job, FederationHome home, String digest)
       throws IOException {
     LiveLine.show("simulating the job without secure aggregation");
-    SortedMap<SiteName, SiteData> sites = new TreeMap<>();
+    SortedMap<SiteName, SiteTable> sites = new TreeMap<>();
     home.sites()
         .forEach(site ->
             sites.put(
                 new SiteName(site),
-                SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
+                (SiteTable) SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
     sites.values().forEach(data -> data.examples(job, true, loggedAtItsSite -> {}));
     String simulated =
         simulate(job, sites, home.directory().resolve("simulated"), new SimulationListener() {})

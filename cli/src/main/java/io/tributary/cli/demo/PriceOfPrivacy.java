@@ -6,6 +6,7 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SharedMemory;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
@@ -56,7 +57,7 @@ public record PriceOfPrivacy(String score, List<Row> rows) {
       double asked,
       JobSpec plain,
       JobSpec noisy,
-      SortedMap<SiteName, SiteData> sites,
+      SortedMap<SiteName, SiteTable> sites,
       String score,
       ToDoubleFunction<Scores> of,
       Path directory)
@@ -131,10 +132,10 @@ public record PriceOfPrivacy(String score, List<Row> rows) {
   }
 
   private static Scores simulated(
-      JobSpec job, SortedMap<SiteName, SiteData> sites, Path out, SimulationListener audience)
+      JobSpec job, SortedMap<SiteName, SiteTable> sites, Path out, SimulationListener audience)
       throws IOException {
     JobSpec scoring = Kinds.with(job, "privacy", null);
-    SortedMap<SiteName, SiteData> split = new TreeMap<>(sites);
+    SortedMap<SiteName, SiteTable> split = new TreeMap<>(sites);
     split.replaceAll((name, data) ->
         data.holdingOut(
             data.tableRecords((TableConfig) job.modelConfig())

@@ -11,8 +11,11 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
+import io.tributary.client.data.internal.texts.StoredConversations;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.RowPredictor;
 import io.tributary.client.scoring.FittedScores;
@@ -202,7 +205,7 @@ final class EvaluateCommand extends Verb {
     }
     Table rows = tables.read(data);
     misfit = RowPredictor.misfit(asked, rows);
-    SiteData read = new SiteData(rows, null);
+    SiteTable read = new SiteTable(rows, null);
     ScoringSet records = RowData.testSet(read, table, "--data " + data, this::warn);
     Subgroups subgroups = null;
     if (subgroupColumn != null) {
@@ -254,12 +257,13 @@ final class EvaluateCommand extends Verb {
                       read.images().orElseThrow()::file));
     }
     TestScores scores = score(asked, origin, texts, subgroups);
-    if (read.conversations().isPresent()) {
+    StoredConversations conversations =
+        read instanceof SiteTexts own ? own.texts().conversations().orElse(null) : null;
+    if (conversations != null) {
       List<Question> questions = new ArrayList<>();
       for (int record : ScoringSet.flat(texts.records())) {
         Question.of(
-                read.conversations().orElseThrow().get(record),
-                grouped == null ? "" : grouped.subgroups().get(record))
+                conversations.get(record), grouped == null ? "" : grouped.subgroups().get(record))
             .ifPresent(questions::add);
       }
       samples.addAll(

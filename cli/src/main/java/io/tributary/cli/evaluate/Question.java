@@ -3,7 +3,6 @@ package io.tributary.cli.evaluate;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.ToolCall;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -11,8 +10,7 @@ import java.util.stream.IntStream;
 /** A test conversation's last learned answer, and the messages before it. */
 record Question(List<Message> messages, Message answer, String subgroup) {
   /** Empty if no learned answer follows a user's message or a tool's result. */
-  static Optional<Question> of(String conversation, String subgroup) throws IOException {
-    List<Message> all = List.of(Json.MAPPER.readValue(conversation, Message[].class));
+  static Optional<Question> of(List<Message> all, String subgroup) {
     return IntStream.range(1, all.size())
         .filter(at -> all.get(at).learned() && all.get(at - 1).role().asks())
         .boxed()

@@ -3,7 +3,7 @@ package io.tributary.cli.job;
 import io.tributary.cli.Usage;
 import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.ConversationReport;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.common.base.FineTuningDefaults;
@@ -60,7 +60,7 @@ model: {from: %s%s}
   /** A power of two into which nearly all conversations fit. */
   private static int contextLength(TextCorpus corpus, Path from) {
     ConversationReport all =
-        Conversations.of(SiteData.of(TextDatasets.concat(corpus.read(null).values())))
+        Conversations.of(SiteTexts.of(TextDatasets.concat(corpus.read(null).values())))
             .orElseThrow()
             .report(null);
     Usage.require(

@@ -1,7 +1,6 @@
 package io.tributary.cli.job;
 
 import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.common.job.Objective;
 import java.util.Collection;
 import java.util.Optional;
@@ -49,7 +48,7 @@ final class DraftedEncoder {
   }
 
   private static boolean areDocuments(Collection<TextDataset> parts) {
-    return parts.stream().mapToLong(part -> StoredTexts.of(part).size()).sum()
+    return parts.stream().mapToLong(part -> part.store().size()).sum()
         >= DOCUMENT_BYTES * parts.stream().mapToLong(TextDataset::textCount).sum();
   }
 }

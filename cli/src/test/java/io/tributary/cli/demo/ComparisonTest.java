@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TrainingTask;
@@ -55,7 +56,7 @@ class ComparisonTest {
     Map<String, byte[]> texts = new TreeMap<>();
     List.of("east", "north", "southwest")
         .forEach(site -> texts.put(site, site.repeat(50).getBytes(StandardCharsets.UTF_8)));
-    SiteData[] data = texts.values().stream().map(SiteData::ofText).toArray(SiteData[]::new);
+    SiteData[] data = texts.values().stream().map(SiteTexts::ofText).toArray(SiteData[]::new);
     FederationHome home = FederationHome.create(directory, job, texts, 7443, Clock.systemUTC());
     float[] first = InitialWeights.create(job.modelConfig().layout(), job.seed());
     float[] east = byUpdates(job, "east", first, data[0]);

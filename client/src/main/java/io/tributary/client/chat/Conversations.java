@@ -1,13 +1,11 @@
 package io.tributary.client.chat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.texts.StoredTexts;
-import io.tributary.client.data.internal.texts.TextStore;
+import io.tributary.client.data.internal.texts.StoredConversations;
 import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -26,7 +24,6 @@ import io.tributary.training.chat.ChatText;
 import io.tributary.training.chat.Message;
 import io.tributary.training.examples.TokenMarks;
 import io.tributary.training.jobs.JobOutline;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,15 +48,17 @@ public final class Conversations {
       boolean hasTools,
       AtomicBoolean warned) {}
 
-  private final TextStore texts;
+  private final StoredConversations stored;
 
-  private Conversations(TextStore texts) {
-    this.texts = texts;
+  private Conversations(StoredConversations stored) {
+    this.stored = stored;
   }
 
   /** Those of a site; empty if its data is something else. */
   public static Optional<Conversations> of(SiteData data) {
-    return data.conversations().map(any -> new Conversations(StoredTexts.of(data.texts())));
+    return data instanceof SiteTexts own
+        ? own.texts().conversations().map(Conversations::new)
+        : Optional.empty();
   }
 
   /**
@@ -86,10 +85,10 @@ public final class Conversations {
     return waitsForBase(job)
         ? asBytes(model.stack())
         : KEPT.get(
-            texts,
+            stored.store(),
             model,
             () -> {
-              if (!texts.isLarge()) {
+              if (!stored.store().isLarge()) {
                 return ChatEncoder.atSite(model, encoder -> withinMemory(encoder, model));
               }
               try (ChatEncoder own = ChatEncoder.atSite(model)) {
@@ -119,7 +118,7 @@ public final class Conversations {
 
   private Encoded asBytes(Stack stack) {
     return KEPT.get(
-        texts, stack, () -> encode(ChatEncoder.ofBytes(stack), ChatExamples.UNCUT, false));
+        stored.store(), stack, () -> encode(ChatEncoder.ofBytes(stack), ChatExamples.UNCUT, false));
   }
 
   private static boolean waitsForBase(JobSpec job) {
@@ -129,10 +128,10 @@ public final class Conversations {
   private Encoded encode(ChatEncoder encoder, int contextLength, boolean lacksMemory) {
     ChatExamples examples =
         new ChatExamples(
-            texts.encodeEach(
+            stored.encodeEach(
                 "chat " + contextLength,
-                text -> ChatExamples.encode(messages(text), encoder, contextLength)),
-            index -> messages(texts.annotated(index)),
+                messages -> ChatExamples.encode(messages, encoder, contextLength)),
+            stored::get,
             encoder,
             contextLength,
             lacksMemory);
@@ -149,13 +148,13 @@ public final class Conversations {
   private boolean mostlyThink() {
     long thinking =
         sample().filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink)).count();
-    return 2 * thinking > Math.min(texts.count(), SAMPLED);
+    return 2 * thinking > Math.min(stored.count(), SAMPLED);
   }
 
   private Stream<List<Message>> sample() {
-    int sampled = Math.min(texts.count(), SAMPLED);
+    int sampled = Math.min(stored.count(), SAMPLED);
     return IntStream.range(0, sampled)
-        .mapToObj(i -> messages(texts.annotated((int) ((long) i * texts.count() / sampled))));
+        .mapToObj(i -> stored.get((int) ((long) i * stored.count() / sampled)));
   }
 
   /**
@@ -197,7 +196,7 @@ public final class Conversations {
             .map(i -> (int) ((long) i * count / sampled))
             .filter(examples::isUsable)
             .mapToObj(index ->
-                messages(texts.annotated(index)).stream()
+                stored.get(index).stream()
                     .filter(Message::learned)
                     .flatMapToInt(answer -> encoder.lostCharacters(answer.content()))
                     .toArray())
@@ -251,14 +250,6 @@ public final class Conversations {
       }
     }
     return asBytes(Stack.DECODER).report();
-  }
-
-  private static List<Message> messages(AnnotatedText text) {
-    try {
-      return List.of(Json.MAPPER.readValue(text.text(), Message[].class));
-    } catch (JsonProcessingException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   private static ConversationReport counted(

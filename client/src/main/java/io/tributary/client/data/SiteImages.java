@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -157,5 +158,10 @@ public final class SiteImages {
 
   StoredImage get(int image) {
     return images.get(image);
+  }
+
+  /** Returns a hash of each image's person, or {@link Records#NOBODY}. */
+  LongStream persons() {
+    return images.stream().mapToLong(StoredImage::person);
   }
 }

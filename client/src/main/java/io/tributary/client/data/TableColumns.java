@@ -122,8 +122,8 @@ public final class TableColumns {
   }
 
   /** Returns the rows that it reads, with all of their columns. */
-  public SiteData data() {
-    return new SiteData(exact, rows);
+  public SiteTable data() {
+    return new SiteTable(exact, rows);
   }
 
   /** Returns a number for each row, which the rows of one patient share. */

@@ -1,9 +1,9 @@
 package io.tributary.client.data;
 
+import io.tributary.client.data.internal.texts.StoredConversations;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.runtime.Views;
 import io.tributary.common.store.Sha256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -96,11 +96,15 @@ public final class TextDataset {
     return store.persons();
   }
 
-  /** Its texts, if they are conversations: each is a JSON list of messages. */
-  Optional<List<String>> conversations() {
+  /** Its texts as conversations, if they are any. */
+  public Optional<StoredConversations> conversations() {
     return store.holdsConversations()
-        ? Optional.of(Views.list(textCount(), index -> annotated(index).text()))
+        ? Optional.of(new StoredConversations(store))
         : Optional.empty();
+  }
+
+  public TextStore store() {
+    return store;
   }
 
   /** Length of {@link #bytes()}; an {@link ArithmeticException} from 2 GiB on. */

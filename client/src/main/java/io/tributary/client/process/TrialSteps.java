@@ -2,6 +2,7 @@ package io.tributary.client.process;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
@@ -71,7 +72,7 @@ final class TrialSteps {
             .mapToObj(Integer::toString)
             .collect(Collectors.joining(" "));
     try (ModelTrainer texts =
-            new ModelTrainer(SiteData.ofText(text.getBytes(StandardCharsets.UTF_8)));
+            new ModelTrainer(SiteTexts.ofText(text.getBytes(StandardCharsets.UTF_8)));
         ModelTrainer images = new ModelTrainer(images(scratch))) {
       step(
           engine.apply(texts),

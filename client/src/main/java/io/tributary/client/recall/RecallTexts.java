@@ -1,7 +1,9 @@
 package io.tributary.client.recall;
 
+import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
@@ -103,7 +105,7 @@ public final class RecallTexts {
         List<Piece> all = pieces(job, data, "the site's data", warnings);
         training.addAll(ofRecords(all, split.training()));
         validation.addAll(ofRecords(all, split.heldOut()));
-      } else if (data.conversations().isPresent()) {
+      } else if (Conversations.of(data).isPresent()) {
         Examples trained = trainer.examples(job).training(0, 0);
         Set<String> keys =
             IntStream.range(0, trained.count())
@@ -151,7 +153,7 @@ public final class RecallTexts {
       JobSpec job, SiteData data, String name, Consumer<String> warnings) {
     var usable = (ScoringSet.OfSequences) Datasets.of(job, data).testSet(name, warnings);
     List<Piece> all = new ArrayList<>();
-    if (data.conversations().isEmpty()) {
+    if (Conversations.of(data).isEmpty()) {
       cut(job, data, (start, end) -> 0, all, all);
     } else {
       for (int text : ScoringSet.flat(usable.records())) {
@@ -176,7 +178,7 @@ public final class RecallTexts {
         job.objective() == Objective.LANGUAGE_MODEL,
         "an encoder-decoder continues no plain text, so only its conversations can be tested");
     TextModelConfig model = job.model().textConfig();
-    TokenizedTexts all = data.readBy(model).orElseThrow().forJob(job);
+    TokenizedTexts all = ((SiteTexts) data).readBy(model).orElseThrow().forJob(job);
     SingleTexts texts = all.single(job);
     for (int text = 0; text < all.count(); text++) {
       SingleTexts.Text place = texts.text(text);

@@ -1,9 +1,9 @@
 package io.tributary.client.sources;
 
-import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
@@ -38,7 +38,7 @@ public final class JobCorpus {
   }
 
   /** A test set, and the subgroup of each of its texts. */
-  public record InSubgroups(SiteData data, List<String> subgroups) {}
+  public record InSubgroups(SiteTexts data, List<String> subgroups) {}
 
   /** The same for texts with a column of subgroups. Those of one subgroup follow each other. */
   public static InSubgroups read(
@@ -58,7 +58,7 @@ public final class JobCorpus {
     return new InSubgroups(joined(job, corpus, parts, tokenizer, warnings), subgroups);
   }
 
-  private static SiteData joined(
+  private static SiteTexts joined(
       JobSpec job,
       TextCorpus corpus,
       SortedMap<String, TextDataset> parts,
@@ -74,7 +74,7 @@ public final class JobCorpus {
     corpus
         .warnings()
         .forEach(warning -> warnings.accept(OneLine.of(warning.toString(), Integer.MAX_VALUE)));
-    return SiteData.of(TextDatasets.concat(parts.values()), tokenizer, DataLimits.standard());
+    return SiteTexts.of(TextDatasets.concat(parts.values()), tokenizer);
   }
 
   /** Reads the texts of each part of a corpus, or of each value of a site column. */

@@ -2,7 +2,6 @@ package io.tributary.client.targets;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.config.Checks;
@@ -71,7 +70,9 @@ public final class TargetTexts implements RecordExamples {
     this.reader = TargetReader.of(job);
     this.absent = new LinkedHashSet<>(reader.names());
     TextInput.Encoder encoder = new TextInput.Encoder(tokenizer, model, head.pairs() != null);
-    this.texts = dataset.encodeEach("targets " + tokenizer.digest(), text -> encode(encoder, text));
+    this.texts =
+        dataset.encodeEach(
+            "targets " + tokenizer.digest(), text -> encode(encoder, dataset.annotated(text)));
     this.windows = new int[texts.count()];
     for (int i = 0; i < windows.length; i++) {
       List<int[]> parts = PackedInts.split(texts.get(i));
@@ -102,7 +103,7 @@ public final class TargetTexts implements RecordExamples {
    */
   public static TargetTexts of(JobSpec job, TextDataset dataset) {
     boolean arrived = BaseFiles.find(job.model().base()).isPresent();
-    TextStore store = StoredTexts.of(dataset);
+    TextStore store = dataset.store();
     TargetTexts known =
         KEPT.get(
             dataset,

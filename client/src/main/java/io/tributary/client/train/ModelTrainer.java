@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.StoredImage;
 import io.tributary.client.refusals.Outlook;
@@ -277,7 +278,7 @@ public final class ModelTrainer implements LocalTrainer {
     SiteData site = (candidate == null ? data : candidate).get(0);
     requireSound(site);
     Datasets.requireTable(job, site);
-    return site.columns(job.analysis());
+    return ((SiteTable) site).columns(job.analysis());
   }
 
   @Override

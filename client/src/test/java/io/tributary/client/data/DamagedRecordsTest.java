@@ -51,8 +51,13 @@ class DamagedRecordsTest {
         source, null, DataLimits.builder().maxRowChars(20_000).build(), null);
   }
 
+  private static int records(SiteData data) {
+    return ((SiteTexts) data).records().count();
+  }
+
   private static List<AnnotatedText> texts(SiteData data) {
-    return IntStream.range(0, data.texts().textCount()).mapToObj(data.texts()::annotated).toList();
+    TextDataset texts = ((SiteTexts) data).texts();
+    return IntStream.range(0, texts.textCount()).mapToObj(texts::annotated).toList();
   }
 
   @Test
@@ -100,7 +105,7 @@ class DamagedRecordsTest {
       SiteData after = read(source(name, top + String.join(end, rows), keys));
 
       assertThat(texts(after)).as("seed %d", seed).containsSubsequence(others);
-      assertThat(after.textRecords().count()).as("seed %d", seed).isEqualTo(count);
+      assertThat(records(after)).as("seed %d", seed).isEqualTo(count);
     }
   }
 
@@ -140,7 +145,7 @@ class DamagedRecordsTest {
                 "a.csv",
                 "t,who,y\n" + row + "\na,p1,c\na,p2,c\na,p3,c\n",
                 "text: t, label: y, person: who"));
-    assertThat(data.textRecords().count()).isEqualTo(persons);
+    assertThat(records(data)).isEqualTo(persons);
     assertThat(data.persons().toArray()).doesNotHaveDuplicates();
   }
 
@@ -153,17 +158,15 @@ class DamagedRecordsTest {
                   "a.csv",
                   "t,y\n\"open,a\n" + "text,a\n".repeat(8) + closing,
                   "text: t, label: y"));
-      assertThat(data.texts().textCount()).isEqualTo(9);
-      assertThat(data.textRecords().count()).isEqualTo(10);
+      assertThat(texts(data)).hasSize(9);
+      assertThat(records(data)).isEqualTo(10);
     }
   }
 
   @Test
   void aDamagedSentenceFileOrRowOfNumbersKeepsItsPlace() throws IOException {
     assertThat(
-            read(source("a.conll", "Al B-PER\nis O\n\n".repeat(4) + "Bo\nis O x\n", ""))
-                .textRecords()
-                .count())
+            records(read(source("a.conll", "Al B-PER\nis O\n\n".repeat(4) + "Bo\nis O x\n", ""))))
         .isEqualTo(5);
 
     Path folder = Files.createDirectory(directory.resolve("notes"));
@@ -172,7 +175,7 @@ class DamagedRecordsTest {
     }
     SiteData notes = read(DataSource.of(folder.toString()));
     assertThat(texts(notes)).extracting(AnnotatedText::text).containsExactly("a", "ccc");
-    assertThat(notes.textRecords().count()).isEqualTo(3);
+    assertThat(records(notes)).isEqualTo(3);
 
     NumericTable numbers =
         NumericTable.readWithBlanks(

@@ -28,7 +28,7 @@ final class DataWatchTest {
   }
 
   private static int texts(SiteData data) {
-    return data.by(TextModelConfig.BYTES).orElseThrow().count();
+    return ((SiteTexts) data).by(TextModelConfig.BYTES).orElseThrow().count();
   }
 
   @Test
@@ -52,7 +52,12 @@ final class DataWatchTest {
       Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
       Optional<SiteData> changed = watch.changed(LONG_MILLIS);
       assertThat(changed).isPresent();
-      assertThat(changed.orElseThrow().by(TextModelConfig.BYTES).orElseThrow().tokens().token(0))
+      assertThat(
+              ((SiteTexts) changed.orElseThrow())
+                  .by(TextModelConfig.BYTES)
+                  .orElseThrow()
+                  .tokens()
+                  .token(0))
           .isEqualTo('b');
     }
   }

@@ -40,11 +40,11 @@ class EncodingsTest {
     return IntStream.range(0, table.rows()).mapToObj(table.texts(1)).toList();
   }
 
-  private static SiteData readPrivately(DataSource source) {
-    return SiteData.readWithBlanks(source, null, DataLimits.standard(), null);
+  private static SiteTexts readPrivately(DataSource source) {
+    return (SiteTexts) SiteData.readWithBlanks(source, null, DataLimits.standard(), null);
   }
 
-  private static List<String> texts(SiteData data) {
+  private static List<String> texts(SiteTexts data) {
     return IntStream.range(0, data.texts().textCount())
         .mapToObj(at -> data.texts().annotated(at).text())
         .toList();
@@ -105,7 +105,8 @@ class EncodingsTest {
             .toArray();
     byte[] bytes = new String(codes, 0, codes.length).getBytes(UTF_8);
 
-    assertThat(SiteData.read(source("a.txt", bytes, ""), null).texts().bytes()).isEqualTo(bytes);
+    assertThat(((SiteTexts) SiteData.read(source("a.txt", bytes, ""), null)).texts().bytes())
+        .isEqualTo(bytes);
   }
 
   @Test
@@ -135,10 +136,10 @@ class EncodingsTest {
   void underPrivacyARecordInAnotherEncodingIsBlank(String name, String keys, String lines)
       throws IOException {
     byte[] bytes = lines.replace('~', '\n').replace('\'', '"').getBytes(ISO_8859_1);
-    SiteData data = readPrivately(source(name, bytes, keys));
+    SiteTexts data = readPrivately(source(name, bytes, keys));
 
     assertThat(texts(data)).containsExactly("a", "c");
-    assertThat(data.textRecords().count()).isEqualTo(3);
+    assertThat(data.records().count()).isEqualTo(3);
   }
 
   @Test
@@ -146,10 +147,10 @@ class EncodingsTest {
     String text = "\uFEFFy,t\nn,a\nn,b\uD83D\nn,c\n";
     ByteBuffer bytes = ByteBuffer.allocate(2 * text.length());
     bytes.asCharBuffer().put(text);
-    SiteData data = readPrivately(source("a.csv", bytes.array(), "text: t, label: y"));
+    SiteTexts data = readPrivately(source("a.csv", bytes.array(), "text: t, label: y"));
 
     assertThat(texts(data)).containsExactly("a", "c");
-    assertThat(data.textRecords().count()).isEqualTo(3);
+    assertThat(data.records().count()).isEqualTo(3);
   }
 
   @ParameterizedTest

@@ -182,7 +182,7 @@ class FileFormsTest {
                     .collect(Collectors.joining())
                 + "{\"text\": \"b\"}");
     TokenizedTexts texts =
-        SiteData.read(source(file, "text: text, label: label"), null)
+        ((SiteTexts) SiteData.read(source(file, "text: text, label: label"), null))
             .by(TextModelConfig.BYTES)
             .orElseThrow();
     assertThat(texts.labelsBeside(List.of("1", "yes"))).containsOnlyKeys("other");

@@ -87,7 +87,7 @@ class SiteDataTest {
   void textsAreBytesJoinedByNewlinesAndTokensEndedByTheTokenizersEnd() throws IOException {
     write("x/1.txt", "ab");
     write("y/2.txt", "c");
-    SiteData data = SiteData.of(TextDataset.read(directory), new Letters());
+    SiteTexts data = SiteTexts.of(TextDataset.read(directory), new Letters());
     assertThat(ids(data.by("bytes").orElseThrow().tokens())).containsExactly(97, 98, 10, 99);
     assertThat(ids(data.by(DIGEST).orElseThrow().tokens())).containsExactly(0, 1, END, 2, END);
     assertThat(data.by("sha256:" + "cd".repeat(32))).isEmpty();
@@ -100,7 +100,7 @@ class SiteDataTest {
     write("y/deep/2.txt", "c");
     write("z/3.txt", "d");
     write("loose.txt", "e");
-    SiteData data = SiteData.of(TextDataset.read(directory), new Letters());
+    SiteTexts data = SiteTexts.of(TextDataset.read(directory), new Letters());
     for (String form : List.of("bytes", DIGEST)) {
       TokenizedTexts texts = data.by(form).orElseThrow();
       assertThat(texts.labelsBeside(List.of("y", "x"))).containsOnlyKeys("z");
@@ -118,7 +118,7 @@ class SiteDataTest {
     }
     write("1.txt", text.toString());
     Letters tokenizer = new Letters();
-    SiteData data = SiteData.of(TextDataset.read(directory), tokenizer);
+    SiteTexts data = SiteTexts.of(TextDataset.read(directory), tokenizer);
     assertThat(data.by(DIGEST).orElseThrow().tokens().size()).isEqualTo(text.length() + 1);
     assertThat(tokenizer.pieces).hasSizeGreaterThan(2).allMatch(length -> length <= 1 << 20);
     int at = 0;
@@ -175,7 +175,7 @@ class SiteDataTest {
           @Override
           public void close() {}
         };
-    SiteData data = SiteData.of(TextDataset.read(directory), strict);
+    SiteTexts data = SiteTexts.of(TextDataset.read(directory), strict);
     assertThat(data.by(DIGEST).orElseThrow().tokens().size()).isEqualTo(text.length() + 1);
   }
 

@@ -131,7 +131,7 @@ class TableReadingTest {
     TableConfig model =
         new TableConfig(List.of(category("female", "male")), LABEL, List.of(), null, null);
     TableReading reading =
-        new SiteData(table(row -> row == 0 ? "Male" : row % 2 == 0 ? "M" : row), null)
+        new SiteTable(table(row -> row == 0 ? "Male" : row % 2 == 0 ? "M" : row), null)
             .tableRecords(model)
             .reading();
     assertThat(reading.usable()).hasSize(ROWS);

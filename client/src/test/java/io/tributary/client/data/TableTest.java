@@ -41,7 +41,7 @@ class TableTest {
   }
 
   private static TableExamples examples(Table table, String job) {
-    return new SiteData(table, null).examples(JobSpec.fromYaml(job), false, problem -> {});
+    return new SiteTable(table, null).examples(JobSpec.fromYaml(job), false, problem -> {});
   }
 
   private TableExamples examples(String content, String keys) throws IOException {

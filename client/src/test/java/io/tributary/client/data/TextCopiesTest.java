@@ -25,7 +25,7 @@ final class TextCopiesTest {
                 .map(line -> "{\"body\": \"" + line + "\"}\n")
                 .collect(Collectors.joining()));
     TextDataset dataset = Readings.read(Readings.jsonLines(file, "body", null)).sound();
-    return SiteData.of(dataset).by(TextModelConfig.BYTES).orElseThrow();
+    return SiteTexts.of(dataset).by(TextModelConfig.BYTES).orElseThrow();
   }
 
   @Test

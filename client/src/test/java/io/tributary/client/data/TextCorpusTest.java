@@ -3,7 +3,6 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,9 +21,8 @@ class TextCorpusTest {
   }
 
   private static void assertReadAs(DataSource deployed, TextDataset simulated) {
-    assertThat(StoredTexts.of(simulated).digest())
-        .isEqualTo(
-            StoredTexts.of(DataReader.read(deployed, DataLimits.standard()).sound()).digest());
+    assertThat(simulated.store().digest())
+        .isEqualTo(DataReader.read(deployed, DataLimits.standard()).sound().store().digest());
   }
 
   @Test

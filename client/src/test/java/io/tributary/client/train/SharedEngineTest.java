@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.job.DataRules;
@@ -45,7 +46,7 @@ final class SharedEngineTest {
   private static final SiteData LONG = text("a rose by any other name would smell. ", 80);
 
   private static SiteData text(String words, int times) {
-    return SiteData.ofText(words.repeat(times).getBytes(StandardCharsets.UTF_8));
+    return SiteTexts.ofText(words.repeat(times).getBytes(StandardCharsets.UTF_8));
   }
 
   private static float[] weights() {

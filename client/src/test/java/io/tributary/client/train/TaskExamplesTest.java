@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDataset;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
@@ -50,7 +51,7 @@ final class TaskExamplesTest {
   }
 
   private SiteData data() {
-    return SiteData.of(TextDataset.read(directory));
+    return SiteTexts.of(TextDataset.read(directory));
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
@@ -88,7 +89,8 @@ public record Material(String model, String file, boolean labelled) {
     Stream<String> labels =
         holdsImages()
             ? images().stream().map(ImageListing.Listed::label)
-            : read().by(TextModelConfig.BYTES).orElseThrow().textsByLabel().keySet().stream();
+            : ((SiteTexts) read())
+                .by(TextModelConfig.BYTES).orElseThrow().textsByLabel().keySet().stream();
     return labels.distinct().sorted().toList();
   }
 

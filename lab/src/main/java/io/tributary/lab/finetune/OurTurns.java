@@ -2,6 +2,7 @@ package io.tributary.lab.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
@@ -126,7 +127,7 @@ public final class OurTurns {
   }
 
   private void trainPrivately() throws IOException {
-    TokenizedTexts texts = plan.material().read().readBy(model).orElseThrow();
+    TokenizedTexts texts = ((SiteTexts) plan.material().read()).readBy(model).orElseThrow();
     SingleTexts single = texts.single(job);
     byTurns(turn -> {
       int[][] records =

@@ -2,6 +2,7 @@ package io.tributary.lab.finetune;
 
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.common.config.UserErrorException;
@@ -132,7 +133,7 @@ record Plan(
 
   private static List<List<Example>> sampled(
       JobSpec job, SiteData data, TokenBatch one, int turns) {
-    TokenizedTexts texts = data.readBy(job.model().textConfig()).orElseThrow();
+    TokenizedTexts texts = ((SiteTexts) data).readBy(job.model().textConfig()).orElseThrow();
     SingleTexts single = texts.single(job);
     Random random = new Random(0);
     List<List<Example>> all = new ArrayList<>();

@@ -1,7 +1,7 @@
 package io.tributary.simulation.experiment;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
@@ -86,12 +86,12 @@ public final class OwnJobs {
         !job.finetunesOnImages(),
         "the attacks are not made on pretrained models of images: take a job on texts or a table, or a network from scratch");
     Workers.requireRoom(job, 1);
-    SiteData data = JobCorpus.read(job, source, null, warnings);
+    SiteTexts data = (SiteTexts) JobCorpus.read(job, source, null, warnings);
     if (job.model().head().languageModel()
-        && data.conversations().isEmpty()
+        && data.texts().conversations().isEmpty()
         && data.texts().textCount() < Trial.LEAST_RECORDS
         && !new TextCorpus(source).hasColumns()) {
-      data = SiteData.ofParagraphs(data.texts().bytes());
+      data = SiteTexts.ofParagraphs(data.texts().bytes());
     }
     var usable = (ScoringSet.OfSequences) Datasets.of(job, data).testSet("--data", warnings);
     Map<String, Integer> distinct = new LinkedHashMap<>();

@@ -10,6 +10,7 @@ import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataReading;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
@@ -387,7 +388,7 @@ final class ScenarioData {
     String name = "--test " + path;
     SiteData test =
         job.modelConfig() instanceof TableConfig
-            ? new SiteData(testTable(path), null)
+            ? new SiteTable(testTable(path), null)
             : TestAdvice.inSimulation(
                 () -> JobCorpus.read(job, testSource(path, job), null, listener::warning));
     ScoringSet records = Datasets.of(job, test).testSet(name, listener::warning);

@@ -1,6 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.SitePolicy;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.internal.analysis.SiteAnalysis;
@@ -81,7 +82,8 @@ public final class AnalysisPreview {
         .keySet()
         .removeIf(site -> !job.namedSites().isEmpty() && !job.namedSites().contains(site.value()));
     sites.forEach((name, site) ->
-        refusals.put(name.value(), refusals(job, site.data().get().columns(job.analysis()))));
+        refusals.put(
+            name.value(), refusals(job, ((SiteTable) site.data().get()).columns(job.analysis()))));
     refusals.values().removeIf(List::isEmpty);
     describe(refusals, sites.size(), warnings);
     if (job.masksUpdates()

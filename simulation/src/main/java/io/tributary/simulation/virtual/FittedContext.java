@@ -1,9 +1,9 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.base.StatedJob;
@@ -79,13 +79,12 @@ public final class FittedContext {
     int max = Math.min(MAX_TOKENS, positions(job.model().base()));
     boolean runningText =
         job.model().textConfig().head().languageModel()
-            && texts.parts().values().stream()
-                .noneMatch(part -> StoredTexts.of(part).holdsConversations());
+            && texts.parts().values().stream().noneMatch(part -> part.conversations().isPresent());
     if (length(job) >= max || runningText) {
       return job;
     }
     SiteData longest =
-        SiteData.of(
+        SiteTexts.of(
             longest(
                 TextDatasets.concat(
                     texts.parts().values().stream().map(FittedContext::longest).toList())));

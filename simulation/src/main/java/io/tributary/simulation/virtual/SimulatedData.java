@@ -2,6 +2,7 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
@@ -156,8 +157,8 @@ public interface SimulatedData {
       Supplier<SiteData> data =
           () ->
               job.protectsRecords()
-                  ? SiteData.ofParagraphs(text.bytes())
-                  : SiteData.ofText(text.bytes());
+                  ? SiteTexts.ofParagraphs(text.bytes())
+                  : SiteTexts.ofText(text.bytes());
       if (job.modelConfig() instanceof TextModelConfig model
           && !model.tokenizer().equals(TextModelConfig.BYTES)) {
         return Site.keeping(text.size(), data.get());
@@ -188,7 +189,7 @@ public interface SimulatedData {
 
     @Override
     public Optional<String> overlap(JobSpec job, SiteData test) {
-      return TestOverlap.ofRunningText(test.texts().bytes(), texts);
+      return TestOverlap.ofRunningText(((SiteTexts) test).texts().bytes(), texts);
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.NumericSource;
 import io.tributary.client.data.NumericTable;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableReading;
@@ -64,8 +64,8 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
       Collections.synchronizedMap(new WeakHashMap<>());
 
   @Override
-  public SiteData all() {
-    return new SiteData(table, null);
+  public SiteTable all() {
+    return new SiteTable(table, null);
   }
 
   @Override
@@ -89,7 +89,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   }
 
   /** A private job refuses no cell. */
-  private static Optional<TableReading> plainReading(JobSpec job, SiteData data) {
+  private static Optional<TableReading> plainReading(JobSpec job, SiteTable data) {
     return job.protectsRecords() ? Optional.empty() : CommonValues.reading(job, data);
   }
 
@@ -109,7 +109,9 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
         continue;
       }
       boolean declines = options.terms().declining().contains(name);
-      SiteData data = site.getValue().data().get();
+      if (!(site.getValue().data().get() instanceof SiteTable data)) {
+        continue;
+      }
       plainReading(job, data)
           .ifPresent(own -> {
             if (!declines && own.lacksOnlyClasses()) {
@@ -256,7 +258,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
         noise == 0 || network == null,
         "--partition noise:S does not go with --network: take a model of Tributary's, or another partition");
     if (network == null) {
-      return Site.keeping(rows.length, new SiteData(table, rows, noise));
+      return Site.keeping(rows.length, new SiteTable(table, rows, noise));
     }
     LocalTrainer trainer =
         new NetworkTrainer(network, kind, NumericTable.of(table, rows, numbers(job)), threads);

@@ -1,9 +1,9 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.LabelClass;
 import io.tributary.common.job.JobSpec;
@@ -49,7 +49,7 @@ public record TextRecords(
 
   @Override
   public SiteData all() {
-    return SiteData.of(TextDatasets.concat(parts.values()));
+    return SiteTexts.of(TextDatasets.concat(parts.values()));
   }
 
   @Override
@@ -70,7 +70,7 @@ public record TextRecords(
     // A part keeps its empty texts, which a private job counts as records.
     SortedMap<SiteName, Site> dealt = new TreeMap<>();
     named(parts, sites)
-        .forEach((name, own) -> dealt.put(name, Site.keeping(own.textCount(), SiteData.of(own))));
+        .forEach((name, own) -> dealt.put(name, Site.keeping(own.textCount(), SiteTexts.of(own))));
     return dealt;
   }
 
@@ -123,14 +123,14 @@ public record TextRecords(
 
   /** Whether all its texts are conversations. */
   public boolean areConversations() {
-    return parts.values().stream().allMatch(part -> SiteData.of(part).conversations().isPresent());
+    return parts.values().stream().allMatch(part -> part.conversations().isPresent());
   }
 
   @Override
   public String digest() throws IOException {
     return SourceText.ofDigests(
             parts.entrySet().stream()
-                .map(part -> StoredTexts.of(part.getValue()).digest() + " " + part.getKey()))
+                .map(part -> part.getValue().store().digest() + " " + part.getKey()))
         .hex();
   }
 }

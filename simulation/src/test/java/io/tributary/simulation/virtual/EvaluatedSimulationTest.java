@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.config.Kinds;
@@ -230,8 +230,8 @@ evaluate: {every: 2, on: test}
   @Test
   void theNoiseOfASiteHasItsVarianceAndStaysWithItsRows() throws IOException {
     SimulationOptions options = options(JOB, "noise:0.5", 1, "noisy");
-    SiteData third =
-        new SiteData(((TableRows) options.data()).table(), null, options.partition().noise(2, 6));
+    SiteTable third =
+        new SiteTable(((TableRows) options.data()).table(), null, options.partition().noise(2, 6));
     ScaledRows noisy = third.noisy(TEST, options.job());
     DoubleSummaryStatistics squares = new DoubleSummaryStatistics();
     float[][] read = new float[3][2];

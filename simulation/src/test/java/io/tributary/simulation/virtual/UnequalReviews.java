@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDataset;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
@@ -123,7 +124,9 @@ public final class UnequalReviews {
   static SimulationResult simulate(JobSpec job, double dropout, Path out, Optional<Cluster> cluster)
       throws IOException {
     SortedMap<String, TextDataset> parts = new TreeMap<>();
-    LABELS.keySet().forEach(site -> parts.put(site, data(out.getParent(), site).texts()));
+    LABELS
+        .keySet()
+        .forEach(site -> parts.put(site, ((SiteTexts) data(out.getParent(), site)).texts()));
     SimulationResult result =
         Simulation.run(
             new SimulationOptions(

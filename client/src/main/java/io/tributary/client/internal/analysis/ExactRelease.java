@@ -2,6 +2,7 @@ package io.tributary.client.internal.analysis;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.refusals.Outlook;
@@ -67,8 +68,7 @@ public final class ExactRelease {
     if (!Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       return Optional.empty();
     }
-    SiteData data = source.apply(job).filter(SiteData::holdsTable).orElse(null);
-    if (data == null) {
+    if (!(source.apply(job).orElse(null) instanceof SiteTable data)) {
       if (Trait.POOLED_CELLS.holdsFor(job)) {
         throw new TaskRefusedException(
             "this site's own trainer reads the table, so its cells cannot be counted for privacy.least-cell",
@@ -91,7 +91,7 @@ public final class ExactRelease {
             examples,
             () ->
                 new UsedRows(
-                    new TableSketches(data.table().orElseThrow())
+                    new TableSketches(data.table())
                         .of(examples, job.seed(), smallestCell(job, policy)),
                     null,
                     job.dataset(),

@@ -2,6 +2,7 @@ package io.tributary.client.internal.analysis;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.internal.terms.RecentKeys;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.refusals.Outlook;
@@ -91,7 +92,7 @@ public final class ReleaseGate {
   }
 
   /** Returns the values that a job lacks, as far as the policy lets their names leave. */
-  public Map<String, List<String>> commonValues(JobSpec job, SitePolicy policy, SiteData data) {
+  public Map<String, List<String>> commonValues(JobSpec job, SitePolicy policy, SiteTable data) {
     Map<String, List<String>> values =
         new TreeMap<>(
             CommonValues.of(job, data, Math.max(SiteCheck.LEAST_COUNT, policy.leastCell())));
@@ -104,7 +105,7 @@ public final class ReleaseGate {
                 ExactRelease.ofStatistics(
                     job,
                     policy,
-                    data.table().orElseThrow(),
+                    data.table(),
                     Stream.concat(values.keySet().stream(), Stream.of(label)).distinct().toList()))
             .isPresent()) {
       return Map.of();

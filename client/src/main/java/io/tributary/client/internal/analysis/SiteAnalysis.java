@@ -1,7 +1,7 @@
 package io.tributary.client.internal.analysis;
 
 import io.tributary.client.SitePolicy;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
@@ -117,7 +117,7 @@ public final class SiteAnalysis<S> {
     return fingerprint;
   }
 
-  private UsedRows usedRows(SiteData data, SitePolicy policy) {
+  private UsedRows usedRows(SiteTable data, SitePolicy policy) {
     AnalysisRules rules = job.analysis();
     int[] places = data.rows().toArray();
     int[] complete = rows.withValuesIn(SiteRows.required(rules)).stream().toArray();
@@ -127,7 +127,7 @@ public final class SiteAnalysis<S> {
             .sorted(Comparator.comparing(variable -> !variable.equals(rules.outcome())))
             .map(AnalysisRules.Variable::feature)
             .toList();
-    TableSketches sketches = new TableSketches(data.table().orElseThrow());
+    TableSketches sketches = new TableSketches(data.table());
     Map<String, UsedRows.RowSet> cells =
         sketches.of(IntStream.of(inTable), read.stream().map(Feature::name).toList());
     SiteRows selected = rows.select(complete);

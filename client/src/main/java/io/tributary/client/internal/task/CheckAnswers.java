@@ -4,6 +4,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteTraining;
 import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.consent.JobExaminer;
 import io.tributary.client.internal.consent.PolicyChecks;
@@ -79,7 +80,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         && SiteValues.mayEnter(job)
         && (checked.kind() == JobExaminer.Kind.FITS
             || checked.kind() == JobExaminer.Kind.UNFIT_RECORDS)) {
-      data.get()
+      table()
           .ifPresent(own ->
               gate.commonValues(job, policy, own)
                   .forEach((column, values) ->
@@ -92,13 +93,14 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   /** Whether only {@code policy.one-class} is in the way. */
   private boolean hasOneClass() {
     return job.data().features() != null
-        && data.get()
-            .filter(SiteData::holdsTable)
-            .filter(own -> !serves(own, policy.oneClass()) && serves(own, true))
-            .isPresent();
+        && table().filter(own -> !serves(own, policy.oneClass()) && serves(own, true)).isPresent();
   }
 
-  private boolean serves(SiteData own, boolean oneClass) {
+  private Optional<SiteTable> table() {
+    return data.get().filter(SiteTable.class::isInstance).map(SiteTable.class::cast);
+  }
+
+  private boolean serves(SiteTable own, boolean oneClass) {
     return own.examples(job, oneClass, toldByTheCheck -> {}).check().refusal() == null;
   }
 
@@ -138,8 +140,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
           .ifPresent(rows -> answer.addAllMergedColumns(rows.widelyMerged()));
     }
     if (accepts && describes && job.data().features() != null && !job.protectsRecords()) {
-      data.get()
-          .filter(SiteData::holdsTable)
+      table()
           .map(own -> own.examples(job, policy.oneClass(), toldByTheCheck -> {}))
           .ifPresent(examples -> answer.addAllDroppingColumns(examples.droppingColumns()));
     }

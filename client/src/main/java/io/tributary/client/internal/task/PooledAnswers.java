@@ -2,6 +2,7 @@ package io.tributary.client.internal.task;
 
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.TaskOrder;
@@ -85,7 +86,8 @@ final class PooledAnswers {
     JobSpec plain = Kinds.with(job, "privacy", null);
     return policy.approval() != SitePolicy.Approval.STEWARD
         && PolicyChecks.objectionToModel(policy, plain).isEmpty()
-        && data.examples(plain, policy.oneClass(), toldByTheCheck -> {}).check().refusal() == null
+        && data instanceof SiteTable table
+        && table.examples(plain, policy.oneClass(), toldByTheCheck -> {}).check().refusal() == null
         && DataFindings.coarseRows(plain, data, policy.leastCell())
             .filter(rows -> rows.refusal().isEmpty())
             .filter(rows -> !rows.widelyMerged().contains(job.data().label().name()))

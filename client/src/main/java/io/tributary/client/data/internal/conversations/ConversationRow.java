@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.client.data.ChatColumns;
-import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
@@ -31,10 +30,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Finds the messages of one row. In a {@link TextDataset} they are one text, as JSON, whatever
- * shape the row had.
- */
+/** Finds the messages of one row, whatever shape it has. */
 public final class ConversationRow {
   private static final Map<String, Role> ROLES =
       Stream.of(
@@ -69,11 +65,11 @@ public final class ConversationRow {
   }
 
   /**
-   * The text for the data set; empty if no message says anything.
+   * Reads a row to train on, and remarks on what is not learned as its author may expect.
    *
    * @param beside the columns that are read for another purpose, such as the person's
    */
-  public static String text(
+  public static List<Message> read(
       Map<String, JsonRows.Value> row, ChatColumns stated, List<String> beside, RowRemarks remarks)
       throws BadTextException {
     ChatColumns columns =
@@ -95,10 +91,7 @@ public final class ConversationRow {
         .flatMap(call -> call.misfit(Message.toolsOf(messages)).stream())
         .distinct()
         .forEach(misfit -> remarks.add(misfit + ". The row is learned as it is"));
-    return messages.stream()
-            .allMatch(message -> message.content().isBlank() && message.calls().isEmpty())
-        ? ""
-        : Json.MAPPER.valueToTree(messages).toString();
+    return messages;
   }
 
   static List<Message> messages(

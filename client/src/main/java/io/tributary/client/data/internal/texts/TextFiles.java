@@ -70,14 +70,11 @@ public final class TextFiles {
           file,
           source,
           rows,
-          (in, line, row) ->
-              addRow(
-                  in,
-                  line,
-                  new AnnotatedText(
-                      ConversationRow.text(row, source.chat(), beside, remarks), null, Markup.NONE),
-                  person(row),
-                  site(row)));
+          (in, line, row) -> {
+            String text =
+                StoredConversations.text(ConversationRow.read(row, source.chat(), beside, remarks));
+            addRow(in, line, new AnnotatedText(text, null, Markup.NONE), person(row), site(row));
+          });
       return;
     }
     switch (source.format()) {

@@ -27,6 +27,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -214,16 +215,15 @@ public final class TextStore implements TokenRow {
     }
   }
 
-  /** Encodes each text by a function that is safe on any thread. */
-  public EncodedRecords encodeEach(String identity, Function<AnnotatedText, int[]> encode) {
+  /** Encodes each text by a function of its index that is safe on any thread. */
+  public EncodedRecords encodeEach(String identity, IntFunction<int[]> encode) {
     return new EncodedRecords(
         identity,
         Views.list(
                 count(),
                 text ->
                     new EncodedRecords.Input(
-                        (int) Math.min(1 << 30, byteCount(text)),
-                        () -> encode.apply(annotated(text))))
+                        (int) Math.min(1 << 30, byteCount(text)), () -> encode.apply(text)))
             .iterator(),
         size());
   }

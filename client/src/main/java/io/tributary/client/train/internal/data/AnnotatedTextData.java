@@ -1,7 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.targets.Misfits;
 import io.tributary.client.targets.TargetTexts;
 import io.tributary.common.job.JobSpec;
@@ -11,13 +11,13 @@ import java.util.Map;
 
 /** Texts with entities, several labels or a number, and pairs of texts. */
 final class AnnotatedTextData extends TextData {
-  AnnotatedTextData(JobSpec job, SiteData data) {
-    super(job, data);
+  AnnotatedTextData(JobSpec job, SiteTexts site) {
+    super(job, site);
   }
 
   @Override
   TargetTexts byRecord() {
-    return TargetTexts.of(job, data.texts());
+    return TargetTexts.of(job, site.texts());
   }
 
   @Override
@@ -32,7 +32,7 @@ final class AnnotatedTextData extends TextData {
 
   @Override
   public Map<String, Integer> unknownLabels() {
-    return Misfits.of(job, data.texts()).labels();
+    return Misfits.of(job, site.texts()).labels();
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.tributary.client.train.internal.data;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.Table;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.TableReading;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -25,7 +24,7 @@ public final class CommonValues {
    * unless the job is a table's model or trees. The values are exact, so the caller decides whether
    * they may leave the site.
    */
-  public static SortedMap<String, List<String>> of(JobSpec job, SiteData data, int leastPersons) {
+  public static SortedMap<String, List<String>> of(JobSpec job, SiteTable data, int leastPersons) {
     SortedMap<String, List<String>> common = new TreeMap<>();
     try {
       reading(job, data)
@@ -39,16 +38,17 @@ public final class CommonValues {
     }
   }
 
-  /** Reads a table for a job whose plan may add values; empty for any other job or data. */
-  public static Optional<TableReading> reading(JobSpec job, SiteData data) {
-    Optional<Table> table = data.table().filter(rows -> !rows.holdsPictures());
-    if (job.analysis() != null) {
-      return table
-          .filter(any -> job.analysis().trees() != null)
-          .map(any -> data.columns(job.analysis()).reading());
+  /** Reads a table for a job whose plan may add values; empty for any other job, and for images. */
+  public static Optional<TableReading> reading(JobSpec job, SiteTable data) {
+    if (data.images().isPresent()) {
+      return Optional.empty();
+    } else if (job.analysis() != null) {
+      return job.analysis().trees() == null
+          ? Optional.empty()
+          : Optional.of(data.columns(job.analysis()).reading());
     }
     return job.modelConfig() instanceof TableConfig model && model.image() == null
-        ? table.map(rows -> new TableReading(rows, data.rows(), model))
+        ? Optional.of(new TableReading(data.table(), data.rows(), model))
         : Optional.empty();
   }
 }

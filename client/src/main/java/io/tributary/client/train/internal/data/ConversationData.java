@@ -2,7 +2,7 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.engine.TokenBatch;
@@ -20,9 +20,9 @@ import java.util.random.RandomGenerator;
 final class ConversationData extends TextData {
   private final Conversations conversations;
 
-  ConversationData(JobSpec job, SiteData data) {
-    super(job, data);
-    this.conversations = Conversations.of(data).orElseThrow();
+  ConversationData(JobSpec job, SiteTexts site) {
+    super(job, site);
+    this.conversations = Conversations.of(site).orElseThrow();
   }
 
   @Override

@@ -1,7 +1,10 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
@@ -24,14 +27,18 @@ public final class Datasets {
   private static Dataset of(JobSpec job, SiteData data, boolean oneClass) {
     if (!(job.modelConfig() instanceof TextModelConfig)) {
       return job.data().image() == null
-          ? new RowData(job, data, oneClass)
-          : new PixelData(job, data, oneClass);
+          ? new RowData(job, (SiteTable) data, oneClass)
+          : new PixelData(job, (SiteTable) data, oneClass);
     } else if (job.finetunesOnImages()) {
       return new ImageData(job, data);
-    } else if (data.conversations().isPresent()) {
-      return new ConversationData(job, data);
     }
-    return job.readsAnnotations() ? new AnnotatedTextData(job, data) : new PlainTextData(job, data);
+    SiteTexts texts = (SiteTexts) data;
+    if (texts.texts().conversations().isPresent()) {
+      return new ConversationData(job, texts);
+    }
+    return job.readsAnnotations()
+        ? new AnnotatedTextData(job, texts)
+        : new PlainTextData(job, texts);
   }
 
   /**
@@ -57,7 +64,7 @@ public final class Datasets {
           "the job's model is an external network but this site has a trainer for models of the family only: the site must name a trainer for model.external.program in its own file");
       require(data.images().isEmpty(), "the job reads texts but this site's data is images");
       require(
-          !data.holdsTable(),
+          data instanceof SiteTexts,
           "the job reads texts but this site's data is a table: data.text is missing in the site's file, which names the column with the text. Conversations need data.chat");
       if (job.analysis() != null) {
         requireTable(job, data);
@@ -67,7 +74,7 @@ public final class Datasets {
   }
 
   /** Takes a site's table for a report, which says what a model of rows misses in any table. */
-  public static Optional<Dataset> toReview(JobSpec job, SiteData table, boolean oneClass) {
+  public static Optional<Dataset> toReview(JobSpec job, SiteTable table, boolean oneClass) {
     try {
       return Optional.of(
           job.modelConfig() instanceof TableConfig
@@ -97,17 +104,17 @@ public final class Datasets {
 
   /** Refuses data that an analysis, or a model of rows or pixels, cannot read. */
   public static void requireTable(JobSpec job, SiteData data) {
-    boolean images = data.holdsPictures();
+    boolean images = data instanceof SiteTable && data.images().isPresent();
     require(
         images == (job.data().image() != null),
         images
             ? "the job reads a table but this site's data is pictures"
             : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images");
     require(
-        data.conversations().isEmpty(),
+        Conversations.of(data).isEmpty(),
         "the job reads a table but this site's data is taken as conversations: if it is a table, state data.columns: {} in the site's file");
     require(
-        data.holdsTable(),
+        data instanceof SiteTable,
         "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines file as data, without data.text (for a directory of them, state data.format)");
   }
 

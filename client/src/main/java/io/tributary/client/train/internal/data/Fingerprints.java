@@ -9,7 +9,6 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.internal.tables.Sketch;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.Feature;
@@ -31,7 +30,7 @@ public record Fingerprints(String reading, LongStream records, List<Sketch> colu
   private static final int MAX_COLUMNS = 32;
 
   static Fingerprints ofTexts(DataSource source) {
-    TextStore texts = StoredTexts.of(DataReader.read(source, DataLimits.standard()).sound());
+    TextStore texts = DataReader.read(source, DataLimits.standard()).sound().store();
     return new Fingerprints(
         "texts",
         IntStream.range(0, texts.count())

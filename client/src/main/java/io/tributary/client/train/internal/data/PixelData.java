@@ -1,7 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.internal.images.ImageGroups;
 import io.tributary.common.job.JobSpec;
@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 
 /** The images of a network from scratch, which reads each as one row of pixels. */
 final class PixelData extends RowData {
-  PixelData(JobSpec job, SiteData data, boolean oneClass) {
+  PixelData(JobSpec job, SiteTable data, boolean oneClass) {
     super(job, data, oneClass);
   }
 
@@ -37,7 +37,7 @@ final class PixelData extends RowData {
   /** A report asks this of any table, also of one without images. */
   @Override
   List<String> privacyWarnings() {
-    return data.holdsPictures() ? patients().warning().stream().toList() : List.of();
+    return data.images().isPresent() ? patients().warning().stream().toList() : List.of();
   }
 
   @Override

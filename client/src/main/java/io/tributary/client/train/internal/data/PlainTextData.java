@@ -1,14 +1,13 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.Markup;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.texts.EqualTexts;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.Markups;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TokenRow;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
@@ -47,13 +46,13 @@ final class PlainTextData extends TextData {
   private static final int NAMED_LABELS = 20;
   private static final int BYTES_A_TOKEN = 4;
 
-  PlainTextData(JobSpec job, SiteData data) {
-    super(job, data);
+  PlainTextData(JobSpec job, SiteTexts site) {
+    super(job, site);
   }
 
   private TokenizedTexts tokenized() {
     return Require.stated(
-            data.readBy(model).orElse(null),
+            site.readBy(model).orElse(null),
             "the model needs the tokenizer.json that it was trained with, %s: put that file into its directory"
                 .formatted(model.tokenizer()))
         .forJob(job);
@@ -63,7 +62,7 @@ final class PlainTextData extends TextData {
   void requireSetUp() {
     TokenizedTexts texts;
     try {
-      texts = data.readBy(model).orElse(null);
+      texts = site.readBy(model).orElse(null);
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
@@ -73,9 +72,9 @@ final class PlainTextData extends TextData {
                   + " its own file")
               .formatted(
                   model.tokenizer(),
-                  data.tokenizer().equals(TextModelConfig.BYTES)
+                  site.tokenizer().equals(TextModelConfig.BYTES)
                       ? "this site has no tokenizer of its own"
-                      : "this site's is " + data.tokenizer()),
+                      : "this site's is " + site.tokenizer()),
           Outlook.UNSUITED.cause(null));
     }
     int ids = texts.marks().vocabularySize();
@@ -98,13 +97,13 @@ final class PlainTextData extends TextData {
     String label = super.label(record);
     return label != null || isRunningText()
         ? label
-        : Markups.classOf(null, data.texts().annotated(record).markup());
+        : Markups.classOf(null, site.texts().annotated(record).markup());
   }
 
   @Override
   public long roughExamples() {
     return isRunningText()
-        ? StoredTexts.of(data.texts()).size() / BYTES_A_TOKEN / TextWindows.length(model)
+        ? site.texts().store().size() / BYTES_A_TOKEN / TextWindows.length(model)
         : count();
   }
 

@@ -1,7 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.SiteData;
-import io.tributary.client.data.internal.texts.StoredTexts;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.job.JobSpec;
@@ -76,7 +76,7 @@ public final class Preparations {
   /** Returns when the data is ready for the job, or refuses as {@link Outlook#PREPARING}. */
   public void require(JobSpec job, SiteData data) {
     WorkScope scope = WorkScope.current().orElse(null);
-    if (scope == null || data.texts() == null || !StoredTexts.of(data.texts()).isLarge()) {
+    if (scope == null || !(data instanceof SiteTexts texts && texts.texts().store().isLarge())) {
       return;
     }
     Preparation own = byJob.get(key(job));

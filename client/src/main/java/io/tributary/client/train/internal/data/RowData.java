@@ -3,6 +3,7 @@ package io.tributary.client.train.internal.data;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableExamples;
 import io.tributary.client.data.TableReading;
@@ -37,11 +38,13 @@ import org.slf4j.LoggerFactory;
 public class RowData extends Dataset {
   private static final Logger LOG = LoggerFactory.getLogger(RowData.class);
 
+  private final SiteTable site;
   private final boolean oneClass;
   private int @Nullable [] rows; // listed when first needed, as training does without
 
-  RowData(JobSpec job, SiteData data, boolean oneClass) {
-    super(job, data);
+  RowData(JobSpec job, SiteTable site, boolean oneClass) {
+    super(job, site);
+    this.site = site;
     this.oneClass = oneClass;
   }
 
@@ -50,12 +53,12 @@ public class RowData extends Dataset {
   }
 
   private Table table() {
-    return data.table().orElseThrow();
+    return site.table();
   }
 
   private int row(int record) {
     if (rows == null) {
-      rows = data.rows().toArray();
+      rows = site.rows().toArray();
     }
     return rows[record];
   }
@@ -67,7 +70,7 @@ public class RowData extends Dataset {
 
   @Override
   public int count() {
-    return (int) data.rows().count();
+    return (int) site.rows().count();
   }
 
   @Override
@@ -78,13 +81,13 @@ public class RowData extends Dataset {
 
   @Override
   public SiteData select(int[] records) {
-    return new SiteData(table(), IntStream.of(records).map(this::row).toArray());
+    return new SiteTable(table(), IntStream.of(records).map(this::row).toArray());
   }
 
   /** Rows that the job cannot use are in no class. */
   @Override
   public List<LabelClass> classes(IntStream records, Consumer<String> warnings) {
-    TableReading reading = read(data, model());
+    TableReading reading = read(site, model());
     warn(job.protectsRecords() ? reading : reading.understood(), warnings);
     float[] values = new float[model().features().size() + 1];
     return LabelClass.ofColumn(
@@ -97,8 +100,8 @@ public class RowData extends Dataset {
         this::label);
   }
 
-  private static TableReading read(SiteData data, TableConfig model) {
-    return new TableReading(data.table().orElseThrow(), data.rows(), model);
+  private static TableReading read(SiteTable site, TableConfig model) {
+    return new TableReading(site.table(), site.rows(), model);
   }
 
   private static void warn(TableReading reading, Consumer<String> warnings) {
@@ -110,7 +113,7 @@ public class RowData extends Dataset {
   /** Hashes the features and the label of each usable row. */
   @Override
   public LongStream identities() {
-    TableReading reading = read(data, model());
+    TableReading reading = read(site, model());
     int[] usable = reading.missingColumns().isEmpty() ? reading.usable() : new int[0];
     ScaledRows.Source source = contents(reading, usable);
     float[] values = new float[model().inputs() + 1];
@@ -137,7 +140,7 @@ public class RowData extends Dataset {
 
   @Override
   public Map<String, Integer> unknownLabels() {
-    TableReading reading = read(data, model());
+    TableReading reading = read(site, model());
     if (!reading.missingColumns().isEmpty()) {
       return Map.of();
     }
@@ -160,7 +163,7 @@ public class RowData extends Dataset {
 
   /** What is wrong with the rows goes to the site's log, once. */
   private TableExamples examples() {
-    return data.examples(
+    return site.examples(
         job,
         oneClass,
         problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
@@ -180,8 +183,8 @@ public class RowData extends Dataset {
     }
     return new Split.OfRows(
         examples.config(),
-        data.noisy(examples.training(), job),
-        data.noisy(examples.heldOut(), job),
+        site.noisy(examples.training(), job),
+        site.noisy(examples.heldOut(), job),
         index ->
             job.data().patientIds() == null
                 ? table().person(examples.trainingRow(index))
@@ -195,9 +198,9 @@ public class RowData extends Dataset {
 
   @Override
   public PrivateData privateData(TrainingEngine engine) {
-    SiteData.TableRecords read;
+    SiteTable.TableRecords read;
     try {
-      read = data.tableRecords(model());
+      read = site.tableRecords(model());
     } catch (UserErrorException e) {
       LOG.warn(
           "job={} a private job reads the table anew, and cannot use the old: {}",
@@ -210,32 +213,32 @@ public class RowData extends Dataset {
         read.reading().missingColumns(),
         () ->
             withWarnings(
-                DataProblems.ofUnusable(unit(), read.rows().count(), data.usable(read)),
+                DataProblems.ofUnusable(unit(), read.rows().count(), site.usable(read)),
                 privacyWarnings()),
         (weights, work) -> {
           try (TableEngine own = TableEngine.of(engine, model(), weights)) {
-            work.accept(own.byRecord(data.noisy(read.rows(), job), job.local().classWeights()));
+            work.accept(own.byRecord(site.noisy(read.rows(), job), job.local().classWeights()));
           }
         });
   }
 
   @Override
   public ScoringSet usable(int[][] side) {
-    SiteData.TableRecords read = data.tableRecords(model());
+    SiteTable.TableRecords read = site.tableRecords(model());
     return new ScoringSet.OfRows(
-        model(), data.noisy(read.rows(), job), filter(side, data.usable(read)));
+        model(), site.noisy(read.rows(), job), filter(side, site.usable(read)));
   }
 
   @Override
   public ScoringSet testSet(String name, Consumer<String> warnings) {
-    return testSet(data, model(), name, warnings);
+    return testSet(site, model(), name, warnings);
   }
 
   /** Makes the test set of a model whose job is not known. */
   public static ScoringSet testSet(
-      SiteData data, TableConfig model, String name, Consumer<String> warnings) {
+      SiteTable site, TableConfig model, String name, Consumer<String> warnings) {
     TableReading reading =
-        read(data, model)
+        read(site, model)
             .answerable(
                 problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE)));
     int[] usable = reading.usable();
@@ -247,7 +250,7 @@ public class RowData extends Dataset {
 
   @Override
   public List<DataProblem> findings() {
-    TableExamples all = data.examples(job, oneClass, returnedBelow -> {});
+    TableExamples all = site.examples(job, oneClass, returnedBelow -> {});
     List<DataProblem> problems = all.reading().problems();
     return job.data().classNames() == null
             || problems.stream().anyMatch(problem -> problem.severity() == Severity.REFUSED)
@@ -266,14 +269,14 @@ public class RowData extends Dataset {
 
   @Override
   public Review review() {
-    TableExamples all = data.examples(job, oneClass, returnedBelow -> {});
+    TableExamples all = site.examples(job, oneClass, returnedBelow -> {});
     return new Review(
         findings(), all.reading().proposals(), all.training().count(), all.heldOut().count());
   }
 
   @Override
   public Review privateReview() {
-    TableReading reading = read(data, model());
+    TableReading reading = read(site, model());
     List<DataProblem> problems = new ArrayList<>();
     for (DataProblem each : reading.problems()) {
       problems.add(new DataProblem(Severity.WARNING, each.file(), each.line(), each.message()));

@@ -4,10 +4,10 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
@@ -36,8 +36,11 @@ abstract class TextData extends SequenceData {
   /** The beginning of a longer text stands for it. */
   private static final int MAX_HASHED_BYTES = 16 << 20;
 
-  TextData(JobSpec job, SiteData data) {
-    super(job, data);
+  final SiteTexts site;
+
+  TextData(JobSpec job, SiteTexts site) {
+    super(job, site);
+    this.site = site;
   }
 
   /** Splits the texts, which takes a pass over them. */
@@ -60,7 +63,7 @@ abstract class TextData extends SequenceData {
 
   @Override
   public String digest() {
-    return StoredTexts.of(data.texts()).digest();
+    return site.texts().store().digest();
   }
 
   @Override
@@ -70,28 +73,28 @@ abstract class TextData extends SequenceData {
 
   @Override
   public int count() {
-    return data.texts().textCount();
+    return site.texts().textCount();
   }
 
   @Override
   public @Nullable String label(int record) {
-    return data.texts().label(record);
+    return site.texts().label(record);
   }
 
   @Override
   List<String> labels(int record, LabelCells cells) {
-    Markup markup = data.texts().annotated(record).markup();
+    Markup markup = site.texts().annotated(record).markup();
     return markup.kind() == Markup.Kind.LABELS ? markup.labels() : super.labels(record, cells);
   }
 
   @Override
   public SiteData select(int[] records) {
-    return SiteData.of(TextDatasets.select(data.texts(), records));
+    return SiteTexts.of(TextDatasets.select(site.texts(), records));
   }
 
   @Override
   public LongStream identities() {
-    TextStore texts = StoredTexts.of(data.texts());
+    TextStore texts = site.texts().store();
     return IntStream.range(0, count())
         .mapToLong(text -> CounterRandom.streamOf(texts.beginning(text, MAX_HASHED_BYTES).strip()));
   }
@@ -103,13 +106,13 @@ abstract class TextData extends SequenceData {
 
   /** Returns a number for each text that only the texts of the same person share. */
   final IntToLongFunction personOfText() {
-    long[] persons = StoredTexts.of(data.texts()).persons();
+    long[] persons = site.texts().store().persons();
     return text -> persons == null || persons[text] == 0 ? text : persons[text];
   }
 
   @Override
   Records privateRecords() {
-    return data.textRecords();
+    return site.records();
   }
 
   @Override
@@ -139,7 +142,7 @@ abstract class TextData extends SequenceData {
         ScoringSet.singly(IntStream.range(0, count()).filter(byRecord()::isUsable));
     Require.that(
         !records.isEmpty(), name + " has no text with anything to predict: name other data");
-    int read = Math.max(count(), data.textRecords().count());
+    int read = Math.max(count(), site.records().count());
     if (records.size() < read) {
       warnings.accept(
           "%d of %d texts have nothing to predict, and are not scored"
@@ -150,7 +153,7 @@ abstract class TextData extends SequenceData {
 
   @Override
   public List<DataProblem> warnings() {
-    return DataProblems.ofCopies(data.by(TextModelConfig.BYTES).orElseThrow().copies());
+    return DataProblems.ofCopies(site.by(TextModelConfig.BYTES).orElseThrow().copies());
   }
 
   @Override
@@ -187,7 +190,7 @@ abstract class TextData extends SequenceData {
         model.base(),
         tokenizer -> {
           VocabularyFit fit = new VocabularyFit(tokenizer);
-          TextSample.of(data.texts(), VocabularyFit.MAX_TEXTS).forEach(fit::add);
+          TextSample.of(site.texts(), VocabularyFit.MAX_TEXTS).forEach(fit::add);
           return fit.warning();
         });
   }

@@ -1,7 +1,6 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.internal.texts.StoredTexts;
 import io.tributary.client.data.internal.texts.TextStore;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -13,7 +12,7 @@ public final class TextSample {
   private TextSample() {}
 
   public static List<String> of(TextDataset texts, int max) {
-    TextStore store = StoredTexts.of(texts);
+    TextStore store = texts.store();
     int count = Math.min(max, texts.textCount());
     return IntStream.range(0, count)
         .mapToObj(i -> store.beginning((int) ((long) i * texts.textCount() / count), MAX_BYTES))

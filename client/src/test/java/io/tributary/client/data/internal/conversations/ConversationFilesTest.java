@@ -9,6 +9,7 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.common.config.Kinds;
@@ -200,12 +201,12 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
                 file("a.jsonl", GOOD + "~{'messages': []}~{'prompt': 'x', 'completion': null}"),
                 DataLimits.standard())
             .sound();
-    SiteData dealt =
-        SiteData.of(
+    SiteTexts dealt =
+        SiteTexts.of(
             TextDatasets.deserialize(
                 TextDatasets.serialize(TextDatasets.concat(List.of(all, all)))));
-    assertThat(dealt.textRecords().count()).isEqualTo(6);
-    assertThat(dealt.conversations().orElseThrow()).hasSize(4);
+    assertThat(dealt.records().count()).isEqualTo(6);
+    assertThat(dealt.texts().conversations().orElseThrow().count()).isEqualTo(4);
   }
 
   @ParameterizedTest

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.SiteTable;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableExamples;
@@ -42,12 +42,12 @@ class CommonValuesTest {
     file = directory.resolve("t.csv");
   }
 
-  private SiteData site(IntFunction<String> row) throws IOException {
+  private SiteTable site(IntFunction<String> row) throws IOException {
     Files.write(
         file, IntStream.range(-1, 100).mapToObj(i -> i < 0 ? "id,k,y" : row.apply(i)).toList());
     DataSource source = Kinds.with(DataSource.of(file.toString()), "format", DataFormat.CSV);
     source = Kinds.with(Kinds.with(source, "person", "id"), "labels", Map.of("gone", "moved"));
-    return new SiteData(Table.read(source, DataLimits.standard()), null);
+    return new SiteTable(Table.read(source, DataLimits.standard()), null);
   }
 
   private static String usual(int row) {
@@ -56,7 +56,7 @@ class CommonValuesTest {
 
   @Test
   void onlyASpellingOfEnoughPersonsIsNamed() throws IOException {
-    SiteData site = site(i -> i < 10 ? i + ",diverse,gone" : i < 30 ? "p,DIVERSE,lost" : usual(i));
+    SiteTable site = site(i -> i < 10 ? i + ",diverse,gone" : i < 30 ? "p,DIVERSE,lost" : usual(i));
     for (JobSpec job : List.of(LINEAR, TREES)) {
       assertThat(CommonValues.of(job, site, 10))
           .isEqualTo(Map.of("k", List.of("diverse"), "y", List.of("moved")));
@@ -69,13 +69,13 @@ class CommonValuesTest {
   void anotherCodingIsNeitherNamedNorLeftOut() throws IOException {
     assertThat(CommonValues.of(LINEAR, site(i -> i + (i < 20 ? ",F,sick" : ",M,well")), 10))
         .isEmpty();
-    SiteData fewCases = site(i -> i + (i < 3 ? ",male,sick" : ",male,well"));
+    SiteTable fewCases = site(i -> i + (i < 3 ? ",male,sick" : ",male,well"));
     assertThat(fewCases.columns(TREES.analysis()).check().refusal()).contains("does not know in y");
   }
 
   @Test
   void aRareClassIsLeftOutOfTrainingButNotOutOfAScore() throws IOException {
-    SiteData site = site(i -> i < 9 ? i + ",male,lost" : usual(i));
+    SiteTable site = site(i -> i < 9 ? i + ",male,lost" : usual(i));
     TableExamples examples = site.examples(LINEAR, false, problem -> {});
     TableColumns columns = site.columns(TREES.analysis());
     assertThat(examples.check()).isEqualTo(columns.check()).isEqualTo(new SiteCheck(91L, null));
