@@ -48,11 +48,7 @@ public abstract sealed class SiteData permits SiteTable, SiteTexts, SiteData.Ima
    * @throws io.tributary.common.config.UserErrorException if either cannot be used
    */
   public static SiteData read(DataSource data, Path tokenizer) {
-    return read(data, tokenizer, DataLimits.standard());
-  }
-
-  static SiteData read(DataSource data, Path tokenizer, DataLimits limits) {
-    return read(data, tokenizer, limits, null, DamagedRecords.REFUSED);
+    return read(data, tokenizer, DataLimits.standard(), null, DamagedRecords.REFUSED);
   }
 
   /** Images that have not changed since the earlier data, which may be null, are not opened. */
