@@ -114,7 +114,7 @@ public record TableReport(
     }
     if (job != null && job.asksStatistics()) {
       var unusedOrRefused = UpdateExplanation.of(site, job);
-    } else if (job != null && job.analysis() != null) {
+    } else if (job != null && job.method().isAnalysis()) {
       TableColumns read = new TableColumns(table, null, job.analysis());
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       review = new Review(List.of(), read.proposals(), null, null);

@@ -20,6 +20,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
@@ -441,7 +442,8 @@ public final class ModelTrainer implements LocalTrainer {
 
   private TrainingTask withOwnRate(TrainingTask task, int examples) {
     JobSpec job = task.job();
-    double factor = job.schedule() != null ? BalancedRounds.rateFactor(job, examples) : 1;
+    double factor =
+        job.method() == Method.BALANCED_ROUNDS ? BalancedRounds.rateFactor(job, examples) : 1;
     if (factor == 1) {
       return task;
     }

@@ -344,7 +344,7 @@ final class ScenarioData {
     try {
       TableRows rows = rows(job, source);
       if (sites == null && partition.equals("by-file")) {
-        sites = rows.naturalSites(job.analysis() != null).size();
+        sites = rows.naturalSites(job.method().isAnalysis()).size();
       }
       records = rows;
     } catch (UserErrorException notOneTable) {
@@ -362,7 +362,7 @@ final class ScenarioData {
 
   private TableRows rows(JobSpec job, DataSource source) {
     return new TableRows(
-        job.analysis() == null
+        !job.method().isAnalysis()
             ? listener.read(source)
             : Table.read(source, DataLimits.standard(), true),
         scenario.siteColumn,
@@ -376,7 +376,7 @@ final class ScenarioData {
     if (data == null || !Files.isDirectory(data)) {
       return false;
     }
-    return job.analysis() != null
+    return job.method().isAnalysis()
         || (DataFormat.at(data) != DataFormat.IMAGES
             && DataFiles.at(data).stream()
                 .allMatch(file -> data.relativize(file).getNameCount() == 1));

@@ -71,7 +71,7 @@ public final class AnalysisPreview {
       SimulationOptions options, Consumer<String> warnings) {
     JobSpec job = options.job();
     SortedMap<String, List<String>> refusals = new TreeMap<>();
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       return refusals;
     }
     if (options.data() instanceof TableRows data) {

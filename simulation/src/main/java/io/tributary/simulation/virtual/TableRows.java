@@ -70,10 +70,10 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
 
   @Override
   public SortedMap<String, List<Integer>> naturalSites(JobSpec job) {
-    if (job.analysis() == null) { // the table is checked whatever the partition is
+    if (!job.method().isAnalysis()) { // the table is checked whatever the partition is
       checkBeforePlan(job);
     }
-    return naturalSites(job.analysis() != null);
+    return naturalSites(job.method().isAnalysis());
   }
 
   /**
@@ -117,7 +117,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
             if (!declines && own.lacksOnlyClasses()) {
               own.understood();
             }
-            (job.analysis() == null ? own.problems() : data.columns(job.analysis()).problems())
+            (!job.method().isAnalysis() ? own.problems() : data.columns(job.analysis()).problems())
                 .stream()
                     .filter(each -> ofAll || (declines && !isWarning(each)))
                     .forEach(problems::add);
@@ -179,7 +179,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     if (job.modelConfig() instanceof TableConfig) {
       return all.classes(rows, this::warnOnce);
     }
-    return job.analysis() != null
+    return job.method().isAnalysis()
         ? classesOfAnalysis(job, rows)
         : classesOfExternalModel(job, rows);
   }
@@ -229,7 +229,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
 
   /** The job's, or else the last column. */
   private String label(JobSpec job) {
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       List<AnalysisRules.Variable> variables = job.analysis().variables();
       return table.source().column(variables.get(variables.size() - 1).name(), false).name();
     }
@@ -252,7 +252,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
 
   private Site site(JobSpec job, int[] rows, int threads, double noise) {
     Require.that(
-        noise == 0 || job.analysis() == null,
+        noise == 0 || !job.method().isAnalysis(),
         "--partition noise:S does not go with an analysis: take another partition");
     Require.that(
         noise == 0 || network == null,
@@ -281,7 +281,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
       told.forEach(each -> warnOnce(OneLine.of(each.toString(), Integer.MAX_VALUE)));
       problems.addAll(checkAfterPlan(options, false));
       problems.addAll(DataWarnings.ofSites(options, told));
-    } else if (options.job().analysis() != null) {
+    } else if (options.job().method().isAnalysis()) {
       // A class may be rare at each site, though it is not in the whole table.
       plainReading(options.job(), all())
           .ifPresent(whole -> problems.addAll(checkAfterPlan(options, whole.lacksOnlyClasses())));

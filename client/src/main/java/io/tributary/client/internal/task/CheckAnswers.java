@@ -17,8 +17,8 @@ import io.tributary.client.train.internal.data.Datasets;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.keys.SiteValues;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.Trait;
@@ -172,7 +172,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     CheckAnswer.Builder answer = size(job, data).toBuilder();
     try {
       conversations(job, true, () -> Optional.of(data)).ifPresent(answer::setConversations);
-      if (JointSteps.areIn(job)) {
+      if (job.method() == Method.JOINT_STEPS) {
         answer.setUsableRows(Datasets.atSite(job, data, true).count());
       }
     } catch (UserErrorException | TaskRefusedException toldElsewhere) {
@@ -188,7 +188,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
       long examples = Datasets.atSite(job, data, true).roughExamples();
       // A site that says this also gives its exact count of usable records.
       answer.setRoughExamples(
-          job.schedule() == null
+          job.method() != Method.BALANCED_ROUNDS
               ? FittedRounds.rounded(examples)
               : Long.highestOneBit(Math.max(1, examples - 1)) * 2);
 

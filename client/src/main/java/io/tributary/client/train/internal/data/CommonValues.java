@@ -42,7 +42,7 @@ public final class CommonValues {
   public static Optional<TableReading> reading(JobSpec job, SiteTable data) {
     if (data.images().isPresent()) {
       return Optional.empty();
-    } else if (job.analysis() != null) {
+    } else if (job.method().isAnalysis()) {
       return job.analysis().trees() == null
           ? Optional.empty()
           : Optional.of(data.columns(job.analysis()).reading());

@@ -66,7 +66,7 @@ public final class Datasets {
       require(
           data instanceof SiteTexts,
           "the job reads texts but this site's data is a table: data.text is missing in the site's file, which names the column with the text. Conversations need data.chat");
-      if (job.analysis() != null) {
+      if (job.method().isAnalysis()) {
         requireTable(job, data);
       }
     }
