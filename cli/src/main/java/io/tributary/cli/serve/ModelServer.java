@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.cli.serve.ServedModel.Work;
 import io.tributary.client.predict.TrainedModel;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.common.config.OneLine;
@@ -47,10 +48,6 @@ public final class ModelServer implements AutoCloseable {
 
   /** What nginx counts a request as whose client has left. */
   private static final int CLIENT_LEFT = 499;
-
-  private interface Work {
-    void run(JsonNode body) throws IOException;
-  }
 
   private final Access access;
   private final String name;
@@ -105,8 +102,8 @@ public final class ModelServer implements AutoCloseable {
     return name;
   }
 
-  boolean writes() {
-    return model instanceof ServedLanguageModel;
+  String usage() {
+    return model.usage(url());
   }
 
   private void route(Exchange exchange) {
@@ -125,21 +122,15 @@ public final class ModelServer implements AutoCloseable {
     switch (path.startsWith("/v1/models/") ? "/v1/models/NAME" : path) {
       case "/health" -> get(exchange, Map.of("status", "ok"));
       case "/form" ->
-          get(
-              exchange,
-              Map.of(
-                  "name",
-                  name,
-                  "trial",
-                  form,
-                  "pairs",
-                  model instanceof ServedPredictor reader && reader.mayReadPairs()));
+          get(exchange, Map.of("name", name, "trial", form, "pairs", model.mayReadPairs()));
       case "/v1/models" -> get(exchange, Map.of("object", "list", "data", List.of(described())));
       case "/v1/models/NAME" -> get(exchange, described());
       case "/metrics" -> metrics(exchange);
       case "/predict" -> post(exchange, body -> predict(body, exchange));
-      case "/v1/chat/completions" -> complete(exchange, Completion.Kind.CHAT);
-      case "/v1/completions" -> complete(exchange, Completion.Kind.TEXT);
+      case "/v1/chat/completions" ->
+          post(exchange, model.completion(Completion.Kind.CHAT, name, exchange));
+      case "/v1/completions" ->
+          post(exchange, model.completion(Completion.Kind.TEXT, name, exchange));
       default ->
           throw new ApiException(
               404,
@@ -150,14 +141,6 @@ public final class ModelServer implements AutoCloseable {
 
   private Map<String, Object> described() {
     return Map.of("id", name, "object", "model", "created", started, "owned_by", "tributary");
-  }
-
-  private void complete(Exchange exchange, Completion.Kind kind) {
-    if (!(model instanceof ServedLanguageModel writer)) {
-      throw new ApiException(
-          404, "unknown_url", "this model writes no text: send rows to /predict");
-    }
-    post(exchange, body -> writer.complete(kind, name, body, exchange));
   }
 
   private void predict(JsonNode body, Exchange exchange) {
@@ -197,9 +180,7 @@ public final class ModelServer implements AutoCloseable {
             count.sum(),
             "status",
             status.toString()));
-    if (model instanceof ServedLanguageModel writer) {
-      writer.measure(metrics);
-    }
+    model.measure(metrics);
     exchange.send(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape());
   }
 

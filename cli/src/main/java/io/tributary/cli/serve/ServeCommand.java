@@ -99,11 +99,7 @@ final class ServeCommand extends Verb {
                 },
                 "serve-shutdown"));
     out().println("Serving " + OneLine.of(server.name()) + ". Try it at " + server.url() + "/");
-    out()
-        .println(
-            server.writes()
-                ? "The base URL for OpenAI's clients is " + server.url() + "/v1"
-                : "Programs POST rows as JSON to " + server.url() + "/predict");
+    out().println(server.usage());
     out().flush();
     new CountDownLatch(1).await(); // only a signal ends the process
     return 0;

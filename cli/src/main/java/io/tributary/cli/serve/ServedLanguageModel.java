@@ -36,10 +36,20 @@ final class ServedLanguageModel implements ServedModel {
     this.predictedTokens = GenerationPredictor.usualMaxTokens(asked);
     this.predictor = model.chatPredictor();
     // This loads the weights, so that a failure shows before the first client comes.
-    var unused = predictor.reply(ChatRequest.continuing("").maxTokens(1));
+    var _ = predictor.reply(ChatRequest.continuing("").maxTokens(1));
   }
 
-  void complete(Completion.Kind kind, String name, JsonNode json, Exchange exchange)
+  @Override
+  public String usage(String url) {
+    return "The base URL for OpenAI's clients is " + url + "/v1";
+  }
+
+  @Override
+  public Work completion(Completion.Kind kind, String name, Exchange exchange) {
+    return body -> complete(kind, name, body, exchange);
+  }
+
+  private void complete(Completion.Kind kind, String name, JsonNode json, Exchange exchange)
       throws IOException {
     Fields body = new Fields(json, "");
     boolean streams = body.flag("stream").orElse(false);
@@ -115,7 +125,8 @@ final class ServedLanguageModel implements ServedModel {
     return reply;
   }
 
-  void measure(Metrics into) {
+  @Override
+  public void measure(Metrics into) {
     into.counter("serve.prompt.tokens", "Tokens of the answered prompts.", promptTokens.sum());
     into.counter(
         "serve.cached.tokens",

@@ -41,10 +41,21 @@ final class ServedPredictor implements ServedModel {
     this.model = model;
     this.form = form;
     this.mayReadPairs = form.kind() == Trial.Kind.TEXT && asked.mayReadPairs();
-    var unused = predictor(inputOf(Json.MAPPER.createObjectNode())); // a failure shows at the start
+    var _ = predictor(inputOf(Json.MAPPER.createObjectNode())); // a failure shows at the start
   }
 
-  boolean mayReadPairs() {
+  @Override
+  public String usage(String url) {
+    return "Programs POST rows as JSON to " + url + "/predict";
+  }
+
+  @Override
+  public Work completion(Completion.Kind kind, String name, Exchange exchange) {
+    throw new ApiException(404, "unknown_url", "this model writes no text: send rows to /predict");
+  }
+
+  @Override
+  public boolean mayReadPairs() {
     return mayReadPairs && form.fields().size() == 1;
   }
 
