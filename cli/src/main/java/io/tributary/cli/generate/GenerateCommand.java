@@ -12,7 +12,6 @@ import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.client.predict.internal.kinds.Query;
 import io.tributary.common.config.BoundedFile;
-import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDescription;
@@ -20,8 +19,6 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.Message;
-import io.tributary.training.decode.ByteText;
-import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.GeneratedText;
 import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.StopSequences;
@@ -29,16 +26,10 @@ import io.tributary.training.decode.TextGenerator;
 import io.tributary.training.decode.TokenChoice;
 import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
-import io.tributary.training.decode.TokenText;
-import io.tributary.training.decode.TokenizerText;
-import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.jobs.JobOutline;
-import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.PretrainedModel;
-import io.tributary.training.tokens.ByteTokenizer;
-import io.tributary.training.tokens.TextTokenizer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,6 +41,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -176,13 +168,14 @@ final class GenerateCommand extends Verb {
     TextModelConfig config = generative(asked.description());
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     requireTokenizer(config);
-    if (chat.on) {
-      try (LanguageModel talker =
-          new LanguageModel(chat.appliedTo(asked), tokenizerFile(), !noCache)) {
-        talk(talker, texts, settings);
+    AskedModel used = chat.on ? chat.appliedTo(asked) : asked.thinking(false);
+    try (LanguageModel writer = new LanguageModel(used, tokenizerFile(), !noCache)) {
+      if (chat.on) {
+        talk(writer, texts, settings);
+      } else {
+        boolean continues = Objective.of(config) != Objective.INFILLING;
+        answer(writer, texts, text -> writer.prepare(Query.continuing(text, settings)), continues);
       }
-    } else {
-      continueTexts(asked, texts, settings);
     }
     return 0;
   }
@@ -194,43 +187,18 @@ final class GenerateCommand extends Verb {
     return new AskedModel(model, description, () -> directory.weights(description));
   }
 
-  private void continueTexts(AskedModel asked, List<String> texts, GenerationSettings settings)
+  private void talk(LanguageModel writer, List<String> texts, GenerationSettings settings)
       throws IOException {
-    TextModelConfig config = asked.description().textConfig();
-    try (TextTokenizer words = BaseTokenizers.open(asked.description(), tokenizerFile())) {
-      TokenText text =
-          words instanceof ByteTokenizer
-              ? new ByteText(config.vocabularySize())
-              : new TokenizerText(words, config.vocabularySize());
-      if (config.base() != null) {
-        ComputeThreads.useInJava(ThreadsVariable.orAllCores());
-      }
-      TextGenerator generator =
-          new TextGenerator(
-              config,
-              asked.weights().get(),
-              text,
-              noCache ? DecodingEngines.uncached() : DecodingEngines.cached());
-      GenerationDisplay display = display(texts, Objective.of(config) != Objective.INFILLING);
-      finish(
-          display,
-          Usage.checked(() -> generator.generate(texts, settings, display.listener())),
-          List.of());
-    }
-  }
-
-  private void talk(LanguageModel talker, List<String> texts, GenerationSettings settings)
-      throws IOException {
-    Chat talk = chat.begin(talker);
+    Chat talk = chat.begin(writer);
     Optional<JsonSchema> schema = chat.schema();
     Set<String> notes = new HashSet<>();
     Function<String, LanguageModel.Prepared> prompt =
         message -> {
-          if (talk.makeRoom(message, settings.maxTokens(), talker.positions())) {
+          if (talk.makeRoom(message, settings.maxTokens(), writer.positions())) {
             err().println("The context is full: the oldest turns are forgotten.");
           }
           LanguageModel.Prepared prepared =
-              talker.prepare(Query.answering(talk.with(message), schema, settings));
+              writer.prepare(Query.answering(talk.with(message), schema, settings));
           if (!prepared.note().isEmpty() && notes.add(prepared.note())) {
             err().println("warning: " + prepared.note());
           }
@@ -242,54 +210,44 @@ final class GenerateCommand extends Verb {
           err(),
           StandardStreams.isOnTerminal(),
           talk,
-          message -> answer(talker, List.of(message), prompt));
+          message -> answer(writer, List.of(message), prompt, false));
     } else {
-      answer(talker, texts, prompt);
+      answer(writer, texts, prompt, false);
     }
   }
 
-  /** Answers and prints; returns the first answer. */
+  /** Prints the answers, each behind its prompt if it {@code continues} that. Returns the first. */
   private Message answer(
-      LanguageModel talker, List<String> texts, Function<String, LanguageModel.Prepared> prompt)
+      LanguageModel writer,
+      List<String> texts,
+      Function<String, LanguageModel.Prepared> prompt,
+      boolean continues)
       throws IOException {
-    List<Answer> answers = talker.start(Usage.checked(() -> texts.stream().map(prompt).toList()));
-    GenerationDisplay display = display(texts, false);
-    TextGenerator.Listener listener = display.listener();
-    for (int i = 0; i < answers.size(); i++) {
-      Answer answer = answers.get(i);
-      for (var piece = Usage.checked(answer::nextWritten);
-          piece.isPresent();
-          piece = answer.nextWritten()) {
-        listener.grown(i, piece.get());
-      }
+    List<Answer> answers = Usage.checked(() -> writer.start(texts.stream().map(prompt).toList()));
+    GenerationDisplay display =
+        new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, continues);
+    for (Answer answer : answers) {
+      Stream.generate(() -> Usage.checked(answer::nextWritten))
+          .takeWhile(Optional::isPresent)
+          .forEach(piece -> display.grown(piece.orElseThrow()));
     }
-    finish(
-        display,
-        new TextGenerator.Generation(
-            answers.stream().map(Answer::generated).toList(), talker.cacheBytes()),
-        chat.offersTools() ? answers.stream().map(Answer::message).toList() : List.of());
-    return answers.get(0).message();
-  }
-
-  private GenerationDisplay display(List<String> texts, boolean withPrompt) {
-    return new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, withPrompt);
-  }
-
-  private void finish(
-      GenerationDisplay display, TextGenerator.Generation generation, List<Message> replies)
-      throws IOException {
+    List<GeneratedText> written = answers.stream().map(Answer::generated).toList();
+    long cacheBytes = writer.cacheBytes();
     LiveLine.finish();
-    display.finish(generation, replies);
+    display.finish(
+        written,
+        cacheBytes,
+        chat.offersTools() ? answers.stream().map(Answer::message).toList() : List.of());
     if (chat.bindsAnswers()
-        && generation.texts().stream()
-            .anyMatch(text -> text.ending() == GeneratedText.Ending.LENGTH)) {
+        && written.stream().anyMatch(text -> text.ending() == GeneratedText.Ending.LENGTH)) {
       err()
           .println(
               "warning: an answer is cut off, so its JSON may not be whole: raise --max-tokens");
     }
     if (showCache) {
-      err().printf(Locale.ROOT, "cache: %,d bytes%n", generation.cacheBytes());
+      err().printf(Locale.ROOT, "cache: %,d bytes%n", cacheBytes);
     }
+    return answers.getFirst().message();
   }
 
   private Path tokenizerFile() {

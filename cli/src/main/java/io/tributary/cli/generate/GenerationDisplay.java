@@ -8,8 +8,6 @@ import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.ToolCall;
 import io.tributary.training.decode.GeneratedText;
-import io.tributary.training.decode.TextGenerator.Generation;
-import io.tributary.training.decode.TextGenerator.Listener;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
  * What {@code tributary generate} prints: one text as it grows, several when they are finished, or
  * JSON. Always UTF-8, whatever the terminal's own encoding: that is what the model was trained on.
  */
-public final class GenerationDisplay {
+final class GenerationDisplay {
   private final PrintStream out;
   private final List<String> prompts;
   private final boolean json;
@@ -29,26 +27,24 @@ public final class GenerationDisplay {
   private final LongAdder pieces = new LongAdder();
 
   /** A display of one call's texts, each behind its prompt if it {@code continues} that. */
-  public GenerationDisplay(PrintStream out, List<String> prompts, boolean json, boolean continues) {
+  GenerationDisplay(PrintStream out, List<String> prompts, boolean json, boolean continues) {
     this.continues = continues;
     this.out = out;
     this.prompts = List.copyOf(prompts);
     this.json = json;
     this.streaming = !json && prompts.size() == 1;
-  }
-
-  /** Hears of each piece of text: prints the only prompt's, and counts those of several. */
-  public Listener listener() {
     if (!streaming) {
       LiveLine.show(() -> Activity.working(pieces + " pieces of text written"));
     }
-    return (prompt, piece) -> {
-      if (streaming) {
-        begin();
-        print(piece);
-      }
-      pieces.increment();
-    };
+  }
+
+  /** Hears of each piece of text: prints the only prompt's, and counts those of several. */
+  void grown(String piece) {
+    if (streaming) {
+      begin();
+      print(piece);
+    }
+    pieces.increment();
   }
 
   private void begin() {
@@ -63,30 +59,32 @@ public final class GenerationDisplay {
    *
    * @param replies each text without its calls, and these; none without tools
    */
-  void finish(Generation generation, List<Message> replies) throws IOException {
+  void finish(List<GeneratedText> written, long cacheBytes, List<Message> replies)
+      throws IOException {
     if (streaming) {
       begin();
       print("\n");
     } else if (json) {
-      json(generation, replies);
+      json(written, cacheBytes, replies);
     } else {
       for (int p = 0; p < prompts.size(); p++) {
         print(
             (p == 0 ? "" : "\n")
                 + (continues ? prompts.get(p) : "")
-                + generation.texts().get(p).text()
+                + written.get(p).text()
                 + "\n");
       }
     }
   }
 
   /** Prints one object on one line. */
-  private void json(Generation generation, List<Message> replies) throws IOException {
+  private void json(List<GeneratedText> written, long cacheBytes, List<Message> replies)
+      throws IOException {
     ObjectNode json = Json.MAPPER.createObjectNode();
-    json.put("cacheBytes", generation.cacheBytes());
+    json.put("cacheBytes", cacheBytes);
     ArrayNode texts = json.putArray("texts");
     for (int p = 0; p < prompts.size(); p++) {
-      GeneratedText text = generation.texts().get(p);
+      GeneratedText text = written.get(p);
       ObjectNode one =
           texts
               .addObject()

@@ -4,6 +4,7 @@ import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.decode.internal.texts.GrowingText;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
@@ -14,7 +15,7 @@ import java.util.List;
  * <p>Prompt p owns the engine's sequences from p · width on. Texts of several prompts do not touch
  * each other.
  */
-final class BeamSearch {
+public final class BeamSearch {
   private final DecodingEngine engine;
   private final TokenText vocabulary;
   private final GenerationSettings settings;
@@ -25,7 +26,7 @@ final class BeamSearch {
    *
    * @param settings whose choice is a {@link BeamSettings}
    */
-  BeamSearch(DecodingEngine engine, TokenText vocabulary, GenerationSettings settings) {
+  public BeamSearch(DecodingEngine engine, TokenText vocabulary, GenerationSettings settings) {
     this.engine = engine;
     this.vocabulary = vocabulary;
     this.settings = settings;
@@ -49,7 +50,7 @@ final class BeamSearch {
 
     Beam(int first, int[] prompt) {
       this.first = first;
-      // All sequences hold the prompt alone: one of them stands for all.
+      // Only the first sequence holds the prompt. The first reordering copies it.
       this.live =
           List.of(
               new Hypothesis(
@@ -114,26 +115,27 @@ final class BeamSearch {
     }
   }
 
-  /** Each of some texts {@code times} times, side by side. */
-  static int[][] repeat(int[][] texts, int times) {
-    int[][] copies = new int[texts.length * times][];
-    for (int i = 0; i < copies.length; i++) {
-      copies[i] = texts[i / times];
-    }
-    return copies;
+  /** Gives an encoder–decoder the source of each prompt, before {@link #run}. */
+  public void encode(int[][] sources) {
+    int[][] copies = new int[sources.length * beam.width()][];
+    Arrays.setAll(copies, s -> sources[s / beam.width()]);
+    engine.encode(copies);
   }
 
-  List<GeneratedText> run(int[][] prompts) {
-    int[][] copies = repeat(prompts, beam.width());
+  /** Returns the best text of each prompt. */
+  public List<GeneratedText> run(int[][] prompts) {
+    int[][] starts = new int[prompts.length * beam.width()][];
+    Arrays.fill(starts, new int[] {0}); // an engine takes no empty sequence
     List<Beam> beams = new ArrayList<>();
     for (int p = 0; p < prompts.length; p++) {
+      starts[p * beam.width()] = prompts[p];
       beams.add(new Beam(p * beam.width(), prompts[p]));
     }
-    float[] logits = engine.prefill(copies);
-    int[] parents = new int[copies.length];
-    int[] tokens = new int[copies.length];
+    float[] logits = engine.prefill(starts);
+    int[] parents = new int[starts.length];
+    int[] tokens = new int[starts.length];
     while (true) {
-      for (int s = 0; s < copies.length; s++) {
+      for (int s = 0; s < starts.length; s++) {
         parents[s] = s;
         tokens[s] = DecodingEngine.IDLE;
       }

@@ -10,6 +10,14 @@ import io.tributary.training.torch.TorchDecoder;
 
 /** The engines that texts are continued with. */
 public final class DecodingEngines {
+  private static final DecodingEngine.Factory CACHED =
+      (config, parameters, sequences) ->
+          config instanceof TransformerConfig transformer
+              ? (config.base() == null
+                  ? new SameDiffDecoder(transformer, parameters, sequences)
+                  : withBase(transformer, parameters, sequences, true))
+              : uncached().open(config, parameters, sequences);
+
   private DecodingEngines() {}
 
   /**
@@ -17,12 +25,7 @@ public final class DecodingEngines {
    * anew at every step.
    */
   public static DecodingEngine.Factory cached() {
-    return (config, parameters, sequences) ->
-        config instanceof TransformerConfig transformer
-            ? (config.base() == null
-                ? new SameDiffDecoder(transformer, parameters, sequences)
-                : withBase(transformer, parameters, sequences, true))
-            : uncached().open(config, parameters, sequences);
+    return CACHED;
   }
 
   /** Every step computes the whole context anew. */

@@ -2,30 +2,25 @@ package io.tributary.training.decode;
 
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
-import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.runtime.Daemons;
 import io.tributary.training.decode.TokenChoice.BeamSettings;
-import io.tributary.training.decode.TokenChoice.SamplingSettings;
+import io.tributary.training.decode.internal.texts.Continuation;
+import io.tributary.training.decode.internal.texts.DecodingLoop;
+import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
-import io.tributary.training.finetune.FineTunedDecoder;
-import io.tributary.training.finetune.MemoryNeed;
-import io.tributary.training.torch.LocalTorch;
+import java.nio.IntBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
 
 /**
- * Continues a fixed batch of texts with a model.
- *
- * <pre>
- *   prompts → TokenText → DecodingEngine → logits → TokenSampler or BeamSearch
- *                              ↑                          │ token
- *                              └──────────────────────────┴→ GrowingText → listener, result
- * </pre>
- *
- * <p>Holds no native memory: engines live as long as a call.
+ * Continues a fixed batch of texts with a model. It holds no native memory: each call has a {@link
+ * DecodingLoop} of its own.
  */
 public final class TextGenerator {
-  /** Most sequences that are continued side by side: prompts times beams. */
+  /** Most sequences of one call: prompts times beams. */
   public static final int MAX_SEQUENCES = 1024;
 
   private final TextModelConfig config;
@@ -83,44 +78,29 @@ public final class TextGenerator {
               + MAX_SEQUENCES);
     }
     boolean reads = config.stack() == Stack.ENCODER_DECODER;
-    int[][] tokens =
-        prompts.stream()
-            .map(prompt -> reads ? vocabulary.start() : vocabulary.prompt(prompt))
-            .toArray(int[][]::new);
-    if (config instanceof TransformerConfig tuned
-        && tuned.base() != null
-        && !LocalTorch.computes(tuned)) {
-      long longest =
-          Stream.of(tokens).mapToLong(prompt -> prompt.length).max().orElseThrow()
-              + Math.min(settings.maxTokens(), settings.maxBytes());
-      // A beam search keeps each text's cache twice.
-      MemoryNeed.toGenerate(
-              tuned,
-              tokens.length * (beams == 1 ? 1 : 2 * beams),
-              (int) Math.min(longest, FineTunedDecoder.positions(tuned)))
-          .require(1);
+    List<Continuation> texts = new ArrayList<>();
+    Map<IntBuffer, Integer> occurrences = new HashMap<>();
+    for (String prompt : prompts) {
+      int index = texts.size();
+      int[] first = reads ? vocabulary.start() : vocabulary.prompt(prompt);
+      texts.add(
+          new Continuation(
+              vocabulary,
+              settings,
+              first,
+              reads ? vocabulary.source(prompt) : new int[0],
+              occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
+              piece -> listener.grown(index, piece)));
     }
-    try (DecodingEngine engine = engines.open(config, parameters, tokens.length * beams)) {
-      if (reads) {
-        int[][] sources = prompts.stream().map(vocabulary::source).toArray(int[][]::new);
-        engine.encode(BeamSearch.repeat(sources, beams));
-      }
-      List<GeneratedText> texts;
-      if (settings.choice() instanceof SamplingSettings) {
-        texts = Sampling.run(engine, vocabulary, settings, tokens, listener);
-      } else {
-        texts = new BeamSearch(engine, vocabulary, settings).run(tokens);
-        for (int p = 0; p < texts.size(); p++) {
-          if (!texts.get(p).text().isEmpty()) {
-            listener.grown(p, texts.get(p).text());
-          }
-        }
-      }
-      return new Generation(texts, engine.cacheBytes());
+    try (DecodingLoop loop =
+        new DecodingLoop(config, parameters, engines, ComputeThreads.count())) {
+      loop.start(texts);
+      return new Generation(
+          texts.stream().map(text -> Daemons.resultOf(text.result())).toList(), loop.cacheBytes());
     }
   }
 
-  /** Gets texts while they grow. */
+  /** Gets texts while they grow, on the thread that computes them. */
   @FunctionalInterface
   public interface Listener {
     /**

@@ -13,17 +13,13 @@ import io.tributary.training.pretrained.Checkpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates with a model that has a frozen base. Adapters are computed beside it, so the weights
- * are in memory once.
+ * A fixed batch of a model that has a frozen base, for beam search and for generation without a
+ * cache. Adapters are computed beside the base, so the weights are in memory once.
  */
 public final class FineTunedDecoder implements DecodingEngine {
-  /** Fewer common tokens save less than the first text's own pass costs. */
-  static final int WORTH_SHARING = 8;
-
   private final TransformerConfig config;
   private final boolean cached;
   private final ContextWindows windows;
@@ -97,28 +93,7 @@ public final class FineTunedDecoder implements DecodingEngine {
   public float[] prefill(int[][] prompts) {
     windows.start(prompts);
     past.forEach(keys -> keys.length = 0);
-    int[] shared = IntStream.range(0, past.size()).map(this::sharedWithFirst).toArray();
-    if (cached && IntStream.of(shared).skip(1).anyMatch(count -> count >= WORTH_SHARING)) {
-      advance(1);
-      GpuMemory.run(
-          config,
-          () -> {
-            for (int s = 1; s < shared.length; s++) {
-              past.get(s).assign(past.get(0), shared[s]);
-            }
-          });
-    }
-    return advance(past.size());
-  }
-
-  /** Tokens such as a system prompt. A text's last one is always computed, for its logits. */
-  private int sharedWithFirst(int sequence) {
-    int max = Math.min(windows.length(0), windows.length(sequence) - 1);
-    int count = 0;
-    while (count < max && windows.token(0, count) == windows.token(sequence, count)) {
-      count++;
-    }
-    return count;
+    return advance();
   }
 
   @Override
@@ -129,16 +104,16 @@ public final class FineTunedDecoder implements DecodingEngine {
         past.get(s).length = 0;
       }
     }
-    return advance(past.size());
+    return advance();
   }
 
-  /** Computes the new tokens of the first so many texts. */
-  private float[] advance(int texts) {
+  /** Computes the new tokens of all texts. */
+  private float[] advance() {
     model.requireOpen();
     return GpuMemory.explained(
         config,
         () -> {
-          for (List<Sequence> next = pending(texts); !next.isEmpty(); next = pending(texts)) {
+          for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
             model.compute(
                 next,
                 (row, index) -> System.arraycopy(row, 0, logits, index * row.length, row.length));
@@ -148,10 +123,10 @@ public final class FineTunedDecoder implements DecodingEngine {
   }
 
   /** A micro-batch of the tokens whose keys are not kept yet. */
-  private List<Sequence> pending(int texts) {
+  private List<Sequence> pending() {
     List<Sequence> next = new ArrayList<>();
     int rows = 0;
-    for (int s = 0; s < texts && next.size() < model.sizes().logitRows(); s++) {
+    for (int s = 0; s < past.size() && next.size() < model.sizes().logitRows(); s++) {
       int held = past.get(s).length;
       int count = Math.min(windows.length(s) - held, model.sizes().forwardRows() - rows);
       if (count > 0) {

@@ -33,6 +33,9 @@ public final class PrefixCachedBatch implements RunningBatch {
    */
   private static final long MIN_BOUND_BYTES = 512L << 20;
 
+  /** Fewer common tokens save less than waiting for them or copying them costs. */
+  private static final int WORTH_SHARING = 8;
+
   /** Bounds the search for a beginning. */
   private static final int MAX_KEPT = 64;
 
@@ -233,11 +236,10 @@ public final class PrefixCachedBatch implements RunningBatch {
             .max(Comparator.comparingInt(entry::availableFrom))
             .orElseThrow();
     int available = entry.availableFrom(best);
-    if (older.stream()
-        .anyMatch(other -> entry.sharedWith(other) >= available + FineTunedDecoder.WORTH_SHARING)) {
+    if (older.stream().anyMatch(other -> entry.sharedWith(other) >= available + WORTH_SHARING)) {
       return false;
     }
-    if (available < FineTunedDecoder.WORTH_SHARING) {
+    if (available < WORTH_SHARING) {
       return true;
     }
     boolean hasEnded = kept.remove(best);

@@ -103,8 +103,7 @@ class BeamSearchTest {
             new BeamSettings(1, 1, penalty), greedy.maxTokens(), greedy.maxBytes(), greedy.stops());
     int[][] prompts = {{0}, {3, 1}};
     assertThat(new BeamSearch(new MarkovEngine(2, logits), LETTERS, beam).run(prompts))
-        .isEqualTo(
-            Sampling.run(new MarkovEngine(2, logits), LETTERS, greedy, prompts, Listener.none()));
+        .isEqualTo(new MarkovEngine(2, logits).sample(LETTERS, greedy, prompts, Listener.none()));
   }
 
   private static float[][] random(CounterRandom random, int tokens) {

@@ -1,9 +1,13 @@
 package io.tributary.training.decode;
 
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A hand-made model: the next token's logits depend on the last token alone. */
 final class MarkovEngine implements DecodingEngine {
@@ -34,6 +38,24 @@ final class MarkovEngine implements DecodingEngine {
           return logs;
         })
         .toArray(float[][]::new);
+  }
+
+  /** Draws the text of each prompt, in a loop that has this engine. */
+  List<GeneratedText> sample(
+      PieceText vocabulary,
+      GenerationSettings settings,
+      int[][] prompts,
+      TextGenerator.Listener listener) {
+    TransformerConfig config = new TransformerConfig(vocabularySize(), 4, 1, 1, 4, 128);
+    float[] unused = new float[config.layout().parameterCount()];
+    List<String> digits =
+        Stream.of(prompts)
+            .map(prompt ->
+                IntStream.of(prompt).mapToObj(Integer::toString).collect(Collectors.joining()))
+            .toList();
+    return new TextGenerator(config, unused, vocabulary, (_, _, _) -> this)
+        .generate(digits, settings, listener)
+        .texts();
   }
 
   /** Steps since the prompts. */

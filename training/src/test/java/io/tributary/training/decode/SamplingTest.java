@@ -28,12 +28,8 @@ class SamplingTest {
 
   private static GeneratedText run(
       float[][] logits, PieceText pieces, GenerationSettings settings, List<String> heard) {
-    return Sampling.run(
-            new MarkovEngine(1, logits),
-            pieces,
-            settings,
-            new int[][] {{0}},
-            (prompt, piece) -> heard.add(piece))
+    return new MarkovEngine(1, logits)
+        .sample(pieces, settings, new int[][] {{0}}, (prompt, piece) -> heard.add(piece))
         .get(0);
   }
 
@@ -129,12 +125,8 @@ class SamplingTest {
 
   private static List<GeneratedText> sample(
       float[][] logits, GenerationSettings settings, int[][] prompts) {
-    return Sampling.run(
-        new MarkovEngine(prompts.length, logits),
-        PieceText.of("a", "b", "c", "d"),
-        settings,
-        prompts,
-        Listener.none());
+    return new MarkovEngine(prompts.length, logits)
+        .sample(PieceText.of("a", "b", "c", "d"), settings, prompts, Listener.none());
   }
 
   @Test
@@ -143,8 +135,8 @@ class SamplingTest {
     MarkovEngine engine = new MarkovEngine(2, cycle(4));
     GenerationSettings settings = GenerationSettings.of(SamplingSettings.greedy(), 100);
     List<GeneratedText> texts =
-        Sampling.run(
-            engine, PieceText.of("a", "b", "c"), settings, new int[][] {{2}, {0}}, Listener.none());
+        engine.sample(
+            PieceText.of("a", "b", "c"), settings, new int[][] {{2}, {0}}, Listener.none());
     assertThat(texts).extracting(GeneratedText::text).containsExactly("", "bc");
     assertThat(engine.steps()).as("none after the last text ended").isEqualTo(2);
     assertThat(engine.history(0)).as("idle").containsExactly(2);

@@ -4,12 +4,11 @@ import io.tributary.common.runtime.Daemons;
 import io.tributary.training.chat.ChatPrompt;
 import io.tributary.training.chat.Message;
 import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.internal.texts.Continuation;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Answer {
   private final BlockingQueue<Optional<String>> pieces;
-  private final CompletableFuture<GeneratedText> result;
+  private final Continuation text;
   private final @Nullable ChatPrompt chat;
   private final int promptTokens;
-  private final IntSupplier cachedTokens;
   private final String note;
   private String written = "";
   private int given;
@@ -29,18 +27,16 @@ public final class Answer {
 
   Answer(
       BlockingQueue<Optional<String>> pieces,
-      CompletableFuture<GeneratedText> result,
+      Continuation text,
       @Nullable ChatPrompt chat,
       int promptTokens,
-      IntSupplier cachedTokens,
       String note) {
     this.pieces = pieces;
-    this.result = result;
+    this.text = text;
     this.chat = chat;
     this.promptTokens = promptTokens;
-    this.cachedTokens = cachedTokens;
     this.note = note;
-    var unused = result.whenComplete((text, failure) -> pieces.add(Optional.empty()));
+    var _ = text.result().whenComplete((_, _) -> pieces.add(Optional.empty()));
   }
 
   /** Waits for more of the text of {@link #message}; empty at its end. */
@@ -76,7 +72,7 @@ public final class Answer {
 
   /** Waits for the end. */
   public GeneratedText generated() {
-    return await(result::get);
+    return await(text.result()::get);
   }
 
   private <T> T await(Callable<T> waiting) {
@@ -87,15 +83,15 @@ public final class Answer {
       Thread.currentThread().interrupt();
       throw new CancellationException("the thread was interrupted");
     } catch (Exception e) {
-      Daemons.resultOf(result); // throws the model's own failure
+      Daemons.resultOf(text.result()); // throws the model's own failure
       throw new IllegalStateException(e);
     }
   }
 
   /** Waits for the end, and splits the answer into its text and its calls. */
   public Message message() {
-    String text = generated().text();
-    return chat == null ? Message.of(Message.Role.ASSISTANT, text) : chat.reply(text);
+    String whole = generated().text();
+    return chat == null ? Message.of(Message.Role.ASSISTANT, whole) : chat.reply(whole);
   }
 
   public int promptTokens() {
@@ -103,7 +99,7 @@ public final class Answer {
   }
 
   public int cachedTokens() {
-    return cachedTokens.getAsInt();
+    return text.reusedTokens();
   }
 
   /** What is unusual about the prompt; empty if nothing is. */
@@ -112,6 +108,6 @@ public final class Answer {
   }
 
   public void cancel() {
-    result.cancel(false);
+    text.result().cancel(false);
   }
 }

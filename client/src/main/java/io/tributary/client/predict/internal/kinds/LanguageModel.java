@@ -12,9 +12,8 @@ import io.tributary.training.chat.ChatPrompt;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Tool;
 import io.tributary.training.decode.ByteText;
-import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.decode.TokenChoice;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.decode.internal.texts.Continuation;
@@ -28,14 +27,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +99,11 @@ public final class LanguageModel implements AutoCloseable {
             ? new ByteText(config.vocabularySize())
             : new TokenizerText(tokenizer, config.vocabularySize());
     this.loop =
-        new DecodingLoop(config, model.weights().get(), cached, ThreadsVariable.orAllCores());
+        new DecodingLoop(
+            config,
+            model.weights().get(),
+            cached ? DecodingEngines.cached() : DecodingEngines.uncached(),
+            ThreadsVariable.orAllCores());
   }
 
   /** Whether a model was made or trained for conversations. Any other can only imitate one. */
@@ -184,40 +184,30 @@ public final class LanguageModel implements AutoCloseable {
   /** Begins to answer. Equal prompts of one call draw different texts. */
   public List<Answer> start(List<Prepared> prompts) {
     return whileOpen(() -> {
-      List<Continuation> drawn = new ArrayList<>();
+      List<Continuation> texts = new ArrayList<>();
       List<Answer> answers = new ArrayList<>();
       Map<IntBuffer, Integer> occurrences = new HashMap<>();
       for (Prepared each : prompts) {
         int[] first = hasEncoder() ? words.start() : each.tokens;
-        GenerationSettings settings = limited(each.query, first.length);
         BlockingQueue<Optional<String>> pieces = new LinkedBlockingQueue<>();
-        CompletableFuture<GeneratedText> result;
-        IntSupplier cached = () -> 0;
-        if (settings.choice() instanceof TokenChoice.BeamSettings) {
-          result = loop.search(each.vocabulary, Objects.toString(each.query.text(), ""), settings);
-        } else {
-          Continuation text =
-              new Continuation(
-                  each.vocabulary,
-                  settings,
-                  first,
-                  hasEncoder() ? each.tokens : new int[0],
-                  occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
-                  piece -> pieces.add(Optional.of(piece)));
-          drawn.add(text);
-          result = text.result();
-          cached = text::reusedTokens;
-        }
+        Continuation text =
+            new Continuation(
+                each.vocabulary,
+                limited(each.query, first.length),
+                first,
+                hasEncoder() ? each.tokens : new int[0],
+                occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
+                piece -> pieces.add(Optional.of(piece)));
+        texts.add(text);
         answers.add(
             new Answer(
                 pieces,
-                result,
+                text,
                 each.vocabulary instanceof ChatPrompt chat ? chat : null,
                 each.tokens.length,
-                cached,
                 each.note));
       }
-      loop.start(drawn);
+      loop.start(texts);
       return answers;
     });
   }

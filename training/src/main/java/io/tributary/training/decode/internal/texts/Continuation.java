@@ -8,17 +8,20 @@ import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.internal.texts.GrowingText.CharacterStream;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
-/** One text while its tokens are drawn. Only its {@link #result} is safe on any thread. */
+/** One text while it is generated. Only its {@link #result} is safe on any thread. */
 @NullMarked
 public final class Continuation implements RunningBatch.Text {
+  final TokenText vocabulary;
+  final GenerationSettings settings;
   private final int[] prompt;
   private final int[] source;
-  private final int maxTokens;
-  private final TokenSampler sampler;
+  private final @Nullable TokenSampler sampler; // a beam search draws nothing
   private final GrowingText text;
   private final Consumer<String> pieces;
   private final CharacterStream characters = new CharacterStream();
@@ -29,7 +32,6 @@ public final class Continuation implements RunningBatch.Text {
   /**
    * Prepares a text.
    *
-   * @param settings with a choice that draws
    * @param source what an encoder reads; none for a decoder alone
    * @param occurrence from 1; the same seed and prompt give another text for each
    * @param pieces gets whole characters, on the thread that computes
@@ -41,12 +43,15 @@ public final class Continuation implements RunningBatch.Text {
       int[] source,
       int occurrence,
       Consumer<String> pieces) {
-    SamplingSettings sampling = (SamplingSettings) settings.choice();
+    this.vocabulary = vocabulary;
+    this.settings = settings;
     this.prompt = prompt;
     this.source = source;
-    this.maxTokens = Math.min(settings.maxTokens(), settings.maxBytes());
     this.text = new GrowingText(vocabulary, settings, prompt);
-    this.sampler = new TokenSampler(sampling, prompt, vocabulary.tokens(), occurrence);
+    this.sampler =
+        settings.choice() instanceof SamplingSettings sampling
+            ? new TokenSampler(sampling, prompt, vocabulary.tokens(), occurrence)
+            : null;
     this.pieces = pieces;
   }
 
@@ -57,6 +62,18 @@ public final class Continuation implements RunningBatch.Text {
 
   public int reusedTokens() {
     return reusedTokens;
+  }
+
+  boolean isDrawn() {
+    return sampler != null;
+  }
+
+  /** Ends with what a beam search has found. */
+  void finish(GeneratedText found) {
+    if (!found.text().isEmpty()) {
+      pieces.accept(found.text());
+    }
+    result.complete(found);
   }
 
   @Override
@@ -71,7 +88,7 @@ public final class Continuation implements RunningBatch.Text {
 
   @Override
   public int maxTokens() {
-    return maxTokens;
+    return Math.min(settings.maxTokens(), settings.maxBytes());
   }
 
   @Override
@@ -89,7 +106,7 @@ public final class Continuation implements RunningBatch.Text {
     if (hasEnded()) {
       return DecodingEngine.IDLE;
     }
-    int token = sampler.draw(logits, from, text::allows, text::isBlank);
+    int token = Objects.requireNonNull(sampler).draw(logits, from, text::allows, text::isBlank);
     if (token == TokenText.NO_TOKEN) {
       text.cutOff();
     } else {

@@ -1,24 +1,30 @@
 package io.tributary.training.decode.internal.texts;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.training.decode.BeamSearch;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.GeneratedText;
-import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.decode.TextGenerator;
-import io.tributary.training.decode.TokenText;
+import io.tributary.training.decode.TokenChoice.BeamSettings;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.KeptEngine;
 import io.tributary.training.engine.RunningBatch;
 import io.tributary.training.finetune.FineTunedDecoder;
+import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.finetune.PrefixCachedBatch;
 import io.tributary.training.torch.LocalTorch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The one thread that owns a language model. Any thread may give it texts, which it admits between
  * two steps. It loads the weights for the first one.
+ *
+ * <p>Texts that draw their tokens share a {@link RunningBatch}. A {@link BeamSearch} reorders its
+ * sequences, so it has an engine of its own, and the other texts pause for it.
  */
 @NullMarked
 public final class DecodingLoop implements AutoCloseable {
@@ -42,7 +51,7 @@ public final class DecodingLoop implements AutoCloseable {
       Executors.newSingleThreadExecutor(Daemons.named("language-model"));
   private final TextModelConfig config;
   private final float[] parameters;
-  private final boolean cached;
+  private final DecodingEngine.Factory engines;
   private final int positions;
 
   // Only the thread uses these.
@@ -52,24 +61,17 @@ public final class DecodingLoop implements AutoCloseable {
   private @Nullable RunningBatch batch;
   private long bytesOfBeams;
 
-  /**
-   * Starts the thread.
-   *
-   * @param cached false computes every position anew for each token
-   */
-  public DecodingLoop(TextModelConfig config, float[] parameters, boolean cached, int threads) {
+  /** Starts the thread. */
+  public DecodingLoop(
+      TextModelConfig config, float[] parameters, DecodingEngine.Factory engines, int threads) {
     DecodedModel.requireGenerative(config);
     DecodedModel.requireCount(config, parameters);
     this.config = config;
     this.parameters = parameters;
-    this.cached = cached;
+    this.engines = engines;
     this.positions = FineTunedDecoder.positions(config);
-    this.forBeams = new KeptEngine(engines());
+    this.forBeams = new KeptEngine(engines);
     thread.execute(() -> ComputeThreads.useOnThisThread(threads));
-  }
-
-  private DecodingEngine.Factory engines() {
-    return cached ? DecodingEngines.cached() : DecodingEngines.uncached();
   }
 
   /** Most tokens that the model reads at once. */
@@ -77,29 +79,57 @@ public final class DecodingLoop implements AutoCloseable {
     return positions;
   }
 
-  /** Admits texts together, so that their steps do not depend on the timing of threads. */
+  /**
+   * Admits texts together, so that their steps do not depend on the timing of threads. Beam
+   * searches share a batch if they have the same vocabulary and settings.
+   */
   public void start(List<Continuation> texts) {
+    List<Continuation> drawn = texts.stream().filter(Continuation::isDrawn).toList();
+    texts.stream()
+        .filter(text -> !text.isDrawn())
+        .collect(
+            groupingBy(
+                text -> List.of(text.vocabulary, text.settings), LinkedHashMap::new, toList()))
+        .forEach((_, alike) -> thread.execute(() -> search(alike)));
     thread.execute(() -> {
       boolean idle = running.isEmpty() && waiting.isEmpty();
-      waiting.addAll(texts);
+      waiting.addAll(drawn);
       if (idle) {
         step();
       }
     });
   }
 
-  /** Continues one prompt by beam search. The other texts pause for it. */
-  public CompletableFuture<GeneratedText> search(
-      TokenText vocabulary, String prompt, GenerationSettings settings) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          TextGenerator.Generation found =
-              new TextGenerator(config, parameters, vocabulary, forBeams)
-                  .generate(List.of(prompt), settings, TextGenerator.Listener.none());
-          bytesOfBeams = found.cacheBytes();
-          return found.texts().get(0);
-        },
-        thread);
+  private void search(List<Continuation> texts) {
+    Continuation first = texts.getFirst();
+    int width = ((BeamSettings) first.settings.choice()).width();
+    int[][] prompts = texts.stream().map(Continuation::prompt).toArray(int[][]::new);
+    try {
+      if (config instanceof TransformerConfig tuned && computesBase(tuned)) {
+        int longest = Stream.of(prompts).mapToInt(prompt -> prompt.length).max().orElseThrow();
+        // A beam search keeps each text's cache twice.
+        MemoryNeed.toGenerate(
+                tuned,
+                texts.size() * (width == 1 ? 1 : 2 * width),
+                Math.min(longest + first.maxTokens(), positions))
+            .require(1);
+      }
+      DecodingEngine engine = forBeams.open(config, parameters, texts.size() * width);
+      BeamSearch search = new BeamSearch(engine, first.vocabulary, first.settings);
+      if (config.stack() == Stack.ENCODER_DECODER) {
+        search.encode(texts.stream().map(Continuation::source).toArray(int[][]::new));
+      }
+      Iterator<GeneratedText> found = search.run(prompts).iterator();
+      bytesOfBeams = engine.cacheBytes();
+      texts.forEach(text -> text.finish(found.next()));
+    } catch (RuntimeException | Error e) {
+      texts.forEach(text -> text.result().completeExceptionally(e));
+    }
+  }
+
+  /** Whether the model has a frozen base that is computed in this process. */
+  private static boolean computesBase(TransformerConfig config) {
+    return config.base() != null && !LocalTorch.computes(config);
   }
 
   public long cacheBytes() {
@@ -137,12 +167,11 @@ public final class DecodingLoop implements AutoCloseable {
       running.add(text);
       if (batch == null) {
         batch =
-            cached
+            engines.equals(DecodingEngines.cached())
                     && config instanceof TransformerConfig tuned
-                    && tuned.base() != null
-                    && !LocalTorch.computes(tuned)
+                    && computesBase(tuned)
                 ? new PrefixCachedBatch(tuned, parameters)
-                : new RestartedBatch(config, parameters, positions, engines());
+                : new RestartedBatch(config, parameters, positions, engines);
       }
       try {
         batch.add(text);

@@ -37,6 +37,7 @@ final class RestartedBatch implements RunningBatch {
   private final Queue<Entry> waiting = new ArrayDeque<>();
   private @Nullable DecodingEngine engine;
   private int[] chosen = {};
+  private int sequences;
   private int steps;
   private long maxPositions = MAX_POSITIONS;
 
@@ -46,8 +47,8 @@ final class RestartedBatch implements RunningBatch {
     this.parameters = parameters;
     this.positions = positions;
     this.engines =
-        new KeptEngine((model, weights, sequences) -> {
-          DecodingEngine opened = engines.open(model, weights, sequences);
+        new KeptEngine((model, weights, count) -> {
+          DecodingEngine opened = engines.open(model, weights, count);
           if (opened instanceof TorchDecoder torch) {
             maxPositions = torch.maxPositions();
           }
@@ -101,9 +102,11 @@ final class RestartedBatch implements RunningBatch {
     running.addAll(texts);
     chosen = new int[texts.size()];
     steps = 0;
-    // A larger engine reads the weights again, so its size at least doubles.
-    DecodingEngine opened =
-        engines.open(config, parameters, Integer.highestOneBit(2 * texts.size() - 1));
+    if (texts.size() > sequences) {
+      // A larger engine reads the weights again, so its size at least doubles.
+      sequences = Math.max(texts.size(), Math.min(2 * sequences, DecodingLoop.MAX_RUNNING));
+    }
+    DecodingEngine opened = engines.open(config, parameters, sequences);
     engine = opened;
     if (config.stack() == Stack.ENCODER_DECODER) {
       opened.encode(texts.stream().map(entry -> entry.text.source()).toArray(int[][]::new));
