@@ -204,12 +204,10 @@ final class EvaluationDriver extends Phase {
   }
 
   private void perform(RoundEffect.OfTask effect) {
-    if (effect instanceof RoundEffect.Offer offer) {
-      messages.offer(offer.site(), task, model, remainingMillis());
-    } else if (effect instanceof RoundEffect.Conclude conclude) {
-      messages.conclude(conclude, task);
-    } else if (effect instanceof RoundEffect.WakeAt wake) {
-      wakeAt(wake.atMillis());
+    switch (effect) {
+      case RoundEffect.Offer offer -> messages.offer(offer.site(), task, model, remainingMillis());
+      case RoundEffect.Conclude conclude -> messages.conclude(conclude, task);
+      case RoundEffect.WakeAt(long atMillis) -> wakeAt(atMillis);
     }
   }
 

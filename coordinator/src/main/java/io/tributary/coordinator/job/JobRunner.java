@@ -264,7 +264,7 @@ public final class JobRunner {
 
   /** A member answered; an answer that is not needed any more is ignored. */
   public void memberAnswered(SiteName site, OpenAnswer answer) {
-    roundDriver().ifPresent(driver -> driver.openAnswered(site, answer));
+    roundDriver().ifPresent(driver -> driver.memberAnswered(site, answer));
   }
 
   /** Whether the job waits for its members only, whom no other job keeps from it. */
