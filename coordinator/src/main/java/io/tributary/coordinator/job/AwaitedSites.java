@@ -2,9 +2,13 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.RoundState;
+import io.tributary.coordinator.round.SiteState;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -39,25 +43,43 @@ public final class AwaitedSites {
     void beginAnew();
   }
 
-  final SortedSet<SiteName> connected = new TreeSet<>();
-  final SortedMap<SiteName, String> absent = new TreeMap<>(); // by their own word, and why
-  final RoundZero roundZero;
+  private final SortedSet<SiteName> connected = new TreeSet<>();
+  private final SortedMap<SiteName, String> absent = new TreeMap<>();
+  private final RoundZero roundZero;
   private final JobContext context;
   private final RoundHistory history;
   private final RoundPlans plans;
-  private final JobInbox inbox;
   private final Phases job;
   private @Nullable Runnable cancelGathering; // while named members are waited for
   private @Nullable Runnable afterHold; // while the job waits for further sites
 
-  AwaitedSites(
-      JobContext context, RoundHistory history, RoundPlans plans, JobInbox inbox, Phases job) {
+  AwaitedSites(JobContext context, RoundHistory history, RoundPlans plans, Phases job) {
     this.context = context;
     this.history = history;
     this.plans = plans;
-    this.inbox = inbox;
     this.job = job;
-    this.roundZero = new RoundZero(context, history, connected, absent, job::isHalted);
+    this.roundZero = new RoundZero(context, history, connected(), absent(), job::isHalted);
+  }
+
+  RoundZero roundZero() {
+    return roundZero;
+  }
+
+  SortedSet<SiteName> connected() {
+    return Collections.unmodifiableSortedSet(connected);
+  }
+
+  void arrived(SiteName site) {
+    connected.add(site);
+  }
+
+  void left(SiteName site) {
+    connected.remove(site);
+  }
+
+  void declined(SiteName site, String why) {
+    roundZero.declined(site, why);
+    connected.remove(site); // or a phase that begins within this step would draw it
   }
 
   /** Whether a named member is missing. If so, the wait for it begins. */
@@ -65,7 +87,6 @@ public final class AwaitedSites {
     if (roundZero.missingMembers().isEmpty()) {
       return false;
     }
-    inbox.isAnswering = true;
     cancelGathering = roundZero.awaitMembers(fail);
     return true;
   }
@@ -82,23 +103,23 @@ public final class AwaitedSites {
     return cancelGathering != null && !job.isHalted() ? roundZero.missingMembers() : List.of();
   }
 
-  boolean isOnHold() {
-    return afterHold != null;
+  /** Returns the sites that take no task by their own word, and why. */
+  Map<SiteName, String> absent() {
+    return Collections.unmodifiableMap(absent);
   }
 
   /**
    * A site has said why it takes no task now; null if it takes them again. The start waits for it
    * only if the quorum needs it.
    */
-  public void absent(SiteName site, String why) {
+  public void absent(SiteName site, @Nullable String why) {
     absent.compute(site, (any, before) -> why);
     startWithout(absent.size());
   }
 
   /** Lets the first evaluation begin without so many sites of the cohort, if the quorum allows. */
   public void startWithout(int sites) {
-    if (sites > roundZero.maxAbsent) {
-      roundZero.maxAbsent = sites;
+    if (roundZero.startWithout(sites)) {
       gatherAnew();
     }
   }
@@ -110,16 +131,15 @@ public final class AwaitedSites {
     Runnable next = afterHold;
     afterHold = null;
     if (next != null && !job.isHalted()) {
-      roundZero.expected = sites;
-      plans.expected = sites;
+      roundZero.expect(sites);
+      plans.expect(sites);
       next.run();
     }
   }
 
   /** Some of the sites that a release has counted on are gone again. */
   public void expectAtMost(int sites) {
-    if (sites < roundZero.expected) {
-      roundZero.expected = sites;
+    if (roundZero.expectAtMost(sites)) {
       gatherAnew();
     }
   }
@@ -127,19 +147,17 @@ public final class AwaitedSites {
   /** Whether the job must wait for further sites. If so, its release runs the given step. */
   boolean isHeld(Optional<Set<SiteName>> asked, Runnable then) {
     afterHold = then;
-    if (job.isHalted() || !context.gateway().holds(new Hold(asked, history.classes::lackingAt))) {
+    if (job.isHalted() || !context.gateway().holds(new Hold(asked, history.classes()::lackingAt))) {
       afterHold = null;
       return false;
     }
-    inbox.isAnswering = true;
     context.gateway().needChanged();
     return true;
   }
 
   /** Lets a job that only evaluates do with fewer sites than its quorum. */
   public void settleFor(int sites) {
-    roundZero.quorum = sites;
-    roundZero.maxAbsent = context.spec().round().cohort();
+    roundZero.settleFor(sites);
     gatherAnew();
   }
 
@@ -160,7 +178,7 @@ public final class AwaitedSites {
   public boolean awaitsSites(int connectedSites) {
     return !job.isHalted()
         && (cancelGathering != null
-            || (job.isStarting() && connectedSites < roundZero.quorum)
+            || (job.isStarting() && connectedSites < roundZero.quorum())
             || job.open().flatMap(Phase::waiting).isPresent()
             || job.open().map(Phase::state).orElse(null) instanceof EvaluationState.Gathering);
   }
@@ -181,7 +199,7 @@ public final class AwaitedSites {
             ? Set.copyOf(JobMasks.named(context.spec()))
             : Set.of();
     return new SiteNeed(
-        roundZero.quorum, site -> true, history.frozen().refusing(), members, members.size());
+        roundZero.quorum(), site -> true, history.frozen().refusing(), members, members.size());
   }
 
   /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */
@@ -193,6 +211,35 @@ public final class AwaitedSites {
                 || now instanceof RoundState.Opening
                 || now instanceof EvaluationState.Gathering)
         .orElse(cancelGathering != null || afterHold != null);
+  }
+
+  /** Whether a site was offered this task, and has not answered yet. */
+  public boolean awaitsAnswer(SiteName site, TaskId task) {
+    return job.open()
+        .filter(phase -> phase.owns(task) && phase.isOpen(site, task))
+        .filter(phase -> phase.state().tasks().get(site).state() instanceof SiteState.Offered)
+        .isPresent();
+  }
+
+  /**
+   * Whether a site may have a task open here. Also while nothing is open yet: a job that is being
+   * taken up may go on with the tasks that it had.
+   */
+  public boolean worksFor(SiteName site) {
+    return job.open()
+        .map(phase -> phase.state().tasks().get(site))
+        .map(task -> task.state().isWorking())
+        .orElse(job.open().isEmpty() && afterHold == null);
+  }
+
+  /** Whether the job waits for its members only, whom no other job keeps from it. */
+  public boolean isOpening() {
+    return job.open().filter(phase -> phase.state() instanceof RoundState.Opening).isPresent();
+  }
+
+  /** Says which slow sites the job waits for after a default deadline, and for how long. */
+  public Optional<String> delay() {
+    return job.open().filter(any -> !job.isHalted()).flatMap(Phase::delay);
   }
 
   /** Who is absent, and why, for people. */

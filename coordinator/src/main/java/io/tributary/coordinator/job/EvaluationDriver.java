@@ -44,7 +44,7 @@ final class EvaluationDriver extends Phase {
     super(context, messages, model);
     this.plan = plan;
     this.frozen = history.frozen();
-    this.classes = history.classes;
+    this.classes = history.classes();
     this.machine = new EvaluationMachine(plan);
     this.task =
         new TaskId(context.runId(), plan.round(), EvaluationMachine.ATTEMPT, TaskId.Kind.EVALUATE);

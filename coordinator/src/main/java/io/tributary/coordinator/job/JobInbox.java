@@ -5,18 +5,23 @@ import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.LogRequest;
+import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskKey;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands the sites' messages to a job's open phase, and answers the others from the ledger. */
+/**
+ * Receives all that a job's sites do: they come, go, decline and send messages. It tells the open
+ * phase, and answers other messages from the ledger. Confined to the owner's thread.
+ */
 @NullMarked
 public final class JobInbox {
   private static final Logger LOG = LoggerFactory.getLogger(JobInbox.class);
@@ -27,10 +32,15 @@ public final class JobInbox {
   private final JobContext context;
   private final LedgerAnswers answers;
   private final TaskMessages messages;
+  private final AwaitedSites sites;
   private final Supplier<Optional<Phase>> open;
+  private final BooleanSupplier isDone;
 
   /** Whether what sites ask can be answered: it is known which tasks are open, if any. */
-  boolean isAnswering;
+  private boolean isAnswering;
+
+  /** The entry of the head, sent to every site and read once for all: it never changes. */
+  private Optional<Envelope> newestEntry = Optional.empty();
 
   /**
    * What sites say while the ledger and spools are still being read: answered then, a site with an
@@ -42,11 +52,20 @@ public final class JobInbox {
       JobContext context,
       LedgerAnswers answers,
       TaskMessages messages,
-      Supplier<Optional<Phase>> open) {
+      AwaitedSites sites,
+      Supplier<Optional<Phase>> open,
+      BooleanSupplier isDone) {
     this.context = context;
     this.answers = answers;
     this.messages = messages;
+    this.sites = sites;
     this.open = open;
+    this.isDone = isDone;
+  }
+
+  /** Answers or holds the messages that come from now on. Those that are held stay so. */
+  void setAnswering(boolean answering) {
+    isAnswering = answering;
   }
 
   /** Answers from now on, beginning with what was held. */
@@ -57,12 +76,85 @@ public final class JobInbox {
     released.forEach((site, queue) -> queue.forEach(message -> received(site, message)));
   }
 
-  /** Drops what a site said on a connection that is gone. */
-  void forget(SiteName site) {
-    held.remove(site);
+  /** Sends a new head's log entry to every connected site, and returns it. */
+  Optional<Envelope> announce(ModelReference head) {
+    newestEntry = answers.entries(context.runId(), head.round(), 1);
+    sites.connected().forEach(this::sendNewestEntry);
+    return newestEntry;
   }
 
-  void received(SiteName site, Envelope message) {
+  private void sendNewestEntry(SiteName site) {
+    newestEntry.ifPresent(entry -> context.gateway().send(site, entry));
+  }
+
+  /** A site connected. */
+  public void siteConnected(SiteName site) {
+    sites.arrived(site);
+    held.remove(site);
+    messages.connected(site);
+    open.get().ifPresent(phase -> phase.connected(site));
+    messages.deliverMissed(site);
+    if (!isDone.getAsBoolean()) {
+      sendNewestEntry(site);
+    }
+    sites.beginIfMembersAreHere();
+  }
+
+  /** A site's connection is gone, and with it what it said and was not answered. */
+  public void siteDisconnected(SiteName site) {
+    sites.left(site);
+    held.remove(site);
+    open.get().ifPresent(phase -> phase.disconnected(site));
+  }
+
+  /** A site may take no part any more; whether it is connected is told apart from that. */
+  public void siteEjected(SiteName site) {
+    open.get().ifPresent(phase -> phase.ejected(site));
+  }
+
+  /** A site has declined the whole job; its open task ends at once. */
+  public void declined(SiteName site, String why) {
+    sites.declined(site, why);
+    open.get().ifPresent(phase -> phase.declined(site, why));
+  }
+
+  /**
+   * A site waits for its steward, its data or the end of its quiet hours. That costs no attempt.
+   */
+  public void postponed(SiteName site) {
+    open.get().ifPresent(phase -> phase.postponed(site));
+  }
+
+  /** Lets a round that waits for sites ask one again whose task has failed. */
+  public void askAgain(SiteName site) {
+    if (sites.connected().contains(site) && sites.onlyWaits()) {
+      roundDriver().ifPresent(driver -> driver.connected(site));
+    }
+  }
+
+  /** A site connected, whichever job it works for: openings are no tasks. */
+  public void memberConnected(SiteName site) {
+    roundDriver().flatMap(RoundDriver::opening).ifPresent(opening -> opening.connected(site));
+  }
+
+  /** A member answered; an answer that is not needed any more is ignored. */
+  public void memberAnswered(SiteName site, OpenAnswer answer) {
+    roundDriver().ifPresent(driver -> driver.memberAnswered(site, answer));
+  }
+
+  /** Chunks of an update have arrived. */
+  public void uploadAdvanced(SiteName site, TaskId task, long doneBytes, long totalBytes) {
+    if (open.get().orElse(null) instanceof RoundDriver driver && driver.owns(task)) {
+      driver.uploadAdvanced(site, task, doneBytes, totalBytes);
+    }
+  }
+
+  private Optional<RoundDriver> roundDriver() {
+    return open.get().filter(RoundDriver.class::isInstance).map(RoundDriver.class::cast);
+  }
+
+  /** A site sent a message. */
+  public void received(SiteName site, Envelope message) {
     if (!isAnswering) {
       Queue<Envelope> queue = held.computeIfAbsent(site, key -> new ArrayDeque<>());
       if (!message.hasTaskProgress() && queue.size() < MAX_HELD) {

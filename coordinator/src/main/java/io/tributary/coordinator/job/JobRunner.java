@@ -6,16 +6,12 @@ import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.program.RoundProgram;
-import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.runtime.Logs;
-import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.v1.Envelope;
-import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
@@ -27,8 +23,6 @@ import io.tributary.coordinator.round.EvaluationState;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
-import io.tributary.coordinator.round.RoundState;
-import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTasks;
 import java.time.Clock;
 import java.util.List;
@@ -51,6 +45,9 @@ import org.slf4j.event.Level;
  *   no head                head without record    open, closed or aborted attempt     … in the ledger
  * </pre>
  *
+ * <p>Its {@link JobInbox} receives what sites do, {@link AwaitedSites} knows whom it waits for, and
+ * {@link JobEnding} ends it.
+ *
  * <p>All state belongs to one thread, the owner's: whoever has news (connections, timers, finished
  * disk work, the admin API, a signal) hands it over through the owner's queue and calls nothing
  * here from elsewhere. Under Netty and in a deterministic test it is this same class.
@@ -58,42 +55,22 @@ import org.slf4j.event.Level;
 public final class JobRunner {
   private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
-  /**
-   * The job is to end before its last round.
-   *
-   * @param state that it is to have in the ledger
-   * @param reason for people
-   */
-  private record Halt(JobState state, String reason) {
-    boolean isPause() {
-      return state.isPaused();
-    }
-  }
-
   private final JobContext context;
-
-  private final LedgerAnswers answers;
+  private final Optional<TestData> test;
   private final TaskMessages messages;
-  private final JobInbox inbox;
-  final RoundPlans plans;
-  private final AwaitedSites sites;
   private final RoundHistory history;
   private final BoundedSites bounded;
   private final JobReporter reporter;
-  private final CompletableFuture<JobSummary> done = new CompletableFuture<>();
-  private Optional<Phase> open = Optional.empty();
-  private Optional<Halt> halt = Optional.empty();
-  private TestData test; // null but in a simulation
+  private final RoundPlans plans;
+  private final AwaitedSites sites;
+  private final JobInbox inbox;
+  private final JobEnding ending;
 
-  // ---- what people are told ----
+  private Optional<Phase> open = Optional.empty();
+  private Optional<ModelReference> head = Optional.empty();
+  private int round; // of the ledger
   private ShownState state = ShownState.STARTING;
   private String reason;
-  private int round; // of the ledger
-
-  private Optional<ModelReference> head = Optional.empty();
-
-  /** The entry of the head, sent to every site and read once for all: it never changes. */
-  private Optional<Envelope> newestEntry = Optional.empty();
 
   /**
    * Puts a job together; nothing happens before {@link #start}.
@@ -101,6 +78,7 @@ public final class JobRunner {
    * @param job as the ledger has it
    * @param owner the job's only thread
    * @param journal is given the record of every ended attempt, and returns at once
+   * @param test what a job with {@code evaluate.on: test} is judged on
    */
   public JobRunner(
       JobRow job,
@@ -117,7 +95,9 @@ public final class JobRunner {
       CrashPoint crash,
       Optional<JobMasks> masks,
       boolean takesTickets,
-      List<String> statedTimes) {
+      List<String> statedTimes,
+      Optional<TestData> test,
+      RoundPlans.Selection selection) {
     this.context =
         new JobContext(
             job,
@@ -138,15 +118,27 @@ public final class JobRunner {
             masks,
             takesTickets,
             statedTimes);
-    this.answers = new LedgerAnswers(ledger, limits);
+    this.test = test;
+    LedgerAnswers answers = new LedgerAnswers(ledger, limits);
     this.messages = new TaskMessages(context, answers);
     this.history = new RoundHistory(context);
     this.bounded = new BoundedSites(ledger, job);
-
     this.reporter = new JobReporter(context, history, bounded, context.now());
-    this.inbox = new JobInbox(context, answers, messages, () -> open);
-    this.plans = new RoundPlans(context, history);
-    this.sites = new AwaitedSites(context, history, plans, inbox, new OwnPhases());
+    this.plans = new RoundPlans(context, history, selection);
+    OwnPhases phases = new OwnPhases();
+    this.sites = new AwaitedSites(context, history, plans, phases);
+    this.inbox =
+        new JobInbox(context, answers, messages, sites, phases::open, () -> done().isDone());
+    this.ending = new JobEnding(context, history, inbox, phases);
+  }
+
+  /** Takes what the job's sites do. */
+  public JobInbox inbox() {
+    return inbox;
+  }
+
+  RoundPlans plans() {
+    return plans;
   }
 
   /** Tells and changes whom the job waits for. */
@@ -159,27 +151,7 @@ public final class JobRunner {
    * a {@link UserErrorException} when what the ledger names cannot be found undamaged.
    */
   public CompletableFuture<JobSummary> done() {
-    return done;
-  }
-
-  /** Names what a job with {@code evaluate.on: test} is judged on; before {@link #start}. */
-  public void judgeOn(TestData data) {
-    test = data;
-  }
-
-  /** Names who selects each round's sites; before {@link #start}. */
-  public void chooseBy(SiteChooser other) {
-    plans.chooser = other;
-  }
-
-  /** Lets the cohort grow with sites that are enrolled later; before {@link #start}. */
-  public void takeAllSites() {
-    plans.takesAllSites = true;
-  }
-
-  /** Names the sites for which the plan has added secure aggregation; before {@link #start}. */
-  public void hideSmallSites(List<String> small) {
-    plans.smallSites = small;
+    return ending.done();
   }
 
   /** Starts the job, or goes on with it where the ledger says that it stands. */
@@ -187,8 +159,8 @@ public final class JobRunner {
     history.restore();
     JobRow row = context.ledger().job(context.runId()).orElse(context.job());
     if (row.state().isEnded()) {
-      inbox.isAnswering = true;
-      leave(row.state().shown(), row.reason());
+      inbox.setAnswering(true);
+      ending.leave(row.state().shown(), row.reason());
       return;
     }
     Optional<ModelRow> published = context.ledger().head(context.runId());
@@ -199,57 +171,11 @@ public final class JobRunner {
     }
   }
 
-  // ---- what sites and the operator do ----
-
-  /** A site connected. */
-  public void siteConnected(SiteName site) {
-    sites.connected.add(site);
-    inbox.forget(site);
-    messages.connected(site);
-    open.ifPresent(phase -> phase.connected(site));
-    messages.deliverMissed(site);
-    if (!done.isDone()) {
-      sendNewestEntry(site);
-    }
-    sites.beginIfMembersAreHere();
-  }
-
-  /** A site has declined the whole job; its open task ends at once. */
-  public void declined(SiteName site, String why) {
-    sites.roundZero.declines.put(site, why);
-    sites.connected.remove(site); // or a phase that begins within this step would draw it
-    open.ifPresent(phase -> phase.declined(site, why));
-  }
-
-  /**
-   * A site waits for its steward, its data or the end of its quiet hours. That costs no attempt.
-   */
-  public void postponed(SiteName site) {
-    open.ifPresent(phase -> phase.postponed(site));
-  }
-
-  /** Lets a round that waits for sites ask one again whose task has failed. */
-  public void askAgain(SiteName site) {
-    if (sites.connected.contains(site) && sites.onlyWaits()) {
-      roundDriver().ifPresent(driver -> driver.connected(site));
-    }
-  }
-
-  /** Whether a site was offered this task, and has not answered yet. */
-  public boolean awaitsAnswer(SiteName site, TaskId task) {
-    return open.filter(phase -> phase.owns(task) && phase.isOpen(site, task))
-        .filter(phase -> phase.state().tasks().get(site).state() instanceof SiteState.Offered)
-        .isPresent();
-  }
+  // ---- what the operator does ----
 
   /** Makes the open round forget who has refused in it; before {@link #start}. */
   public void forgetRefusals() {
-    plans.forgetsRefusals = true;
-  }
-
-  /** Says which slow sites the job waits for after a default deadline, and for how long. */
-  public Optional<String> delay() {
-    return open.filter(any -> !isHalted()).flatMap(Phase::delay);
+    plans.forgetRefusals();
   }
 
   /** Says how long the job will take, if it is a long one. */
@@ -257,57 +183,12 @@ public final class JobRunner {
     return context.forecast().sentence();
   }
 
-  /** A site connected, whichever job it works for: openings are no tasks. */
-  public void memberConnected(SiteName site) {
-    roundDriver().flatMap(RoundDriver::opening).ifPresent(opening -> opening.connected(site));
-  }
-
-  /** A member answered; an answer that is not needed any more is ignored. */
-  public void memberAnswered(SiteName site, OpenAnswer answer) {
-    roundDriver().ifPresent(driver -> driver.memberAnswered(site, answer));
-  }
-
-  /** Whether the job waits for its members only, whom no other job keeps from it. */
-  public boolean isOpening() {
-    return open.filter(phase -> phase.state() instanceof RoundState.Opening).isPresent();
-  }
-
-  private Optional<RoundDriver> roundDriver() {
-    return open.filter(RoundDriver.class::isInstance).map(RoundDriver.class::cast);
-  }
-
-  /** A site's connection is gone, and with it what it said and was not answered. */
-  public void siteDisconnected(SiteName site) {
-    sites.connected.remove(site);
-    inbox.forget(site);
-    open.ifPresent(phase -> phase.disconnected(site));
-  }
-
-  /** A site may take no part any more; whether it is connected is told apart from that. */
-  public void siteEjected(SiteName site) {
-    open.ifPresent(phase -> phase.ejected(site));
-  }
-
-  /** A site sent a message. */
-  public void received(SiteName site, Envelope message) {
-    inbox.received(site, message);
-  }
-
-  /** Chunks of an update have arrived. */
-  public void uploadAdvanced(SiteName site, TaskId task, long doneBytes, long totalBytes) {
-    if (open.orElse(null) instanceof RoundDriver driver && driver.owns(task)) {
-      driver.uploadAdvanced(site, task, doneBytes, totalBytes);
-    }
-  }
-
   /** Ends the job in order; {@link #done} tells when. */
   public void stop(String why) {
-
-    if (halt.filter(wanted -> !wanted.isPause()).isPresent() || done.isDone()) {
-      return;
+    if (!ending.isStopping() && !done().isDone()) {
+      ending.request(JobState.STOPPED, why);
+      open.ifPresentOrElse(phase -> phase.stop(why), ending::haltWhenIdle);
     }
-    halt = Optional.of(new Halt(JobState.STOPPED, why));
-    open.ifPresentOrElse(phase -> phase.stop(why), this::haltWhenIdle);
   }
 
   /**
@@ -315,30 +196,28 @@ public final class JobRunner {
    * ledger, and another runner may go on with them as soon as {@link #done} has completed.
    */
   public void pause(String why) {
-    setAside(new Halt(JobState.PAUSED, why));
+    setAside(JobState.PAUSED, why);
   }
 
   /** Returns the ledger's state for a job that was put aside. */
   public JobState pausedAs() {
-    return halt.orElseThrow().state();
+    return ending.halt().orElseThrow().state();
   }
 
-  private void setAside(Halt wanted) {
-    if (halt.isPresent() || done.isDone()) {
-      return;
-    }
-    halt = Optional.of(wanted);
-    if (open.map(phase -> phase.pause(wanted.reason())).orElse(true)) {
-      haltWhenIdle();
+  private void setAside(JobState as, String why) {
+    if (!ending.isHalted()) {
+      ending.request(as, why);
+      if (open.map(phase -> phase.pause(why)).orElse(true)) {
+        ending.haltWhenIdle();
+      }
     }
   }
 
   /** The process stops: writes down the elapsed time, tells no site, and is done at once. */
   public void suspend(String why) {
-    if (!done.isDone()) {
+    if (!done().isDone()) {
       open.ifPresent(Phase::suspend);
-      inbox.isAnswering = false; // "not open" would make sites drop what the next start still takes
-      leave(ShownState.SUSPENDED, why);
+      ending.suspend(why);
     }
   }
 
@@ -350,62 +229,42 @@ public final class JobRunner {
    * @param why for people
    */
   public void abandon(String why) {
-    if (done.isDone()) {
+    if (done().isDone()) {
       return;
     }
     try {
       open.ifPresent(Phase::abandon);
-      inbox.isAnswering = false;
-      leave(ShownState.SUSPENDED, why);
+      ending.suspend(why);
     } catch (RuntimeException | Error e) {
       LOG.error("job={} could not end in order", context.runId(), e);
-      boolean unusedFirst = done.completeExceptionally(e);
+      boolean unusedFirst = done().completeExceptionally(e);
     }
-  }
-
-  /**
-   * Whether a site may have a task open here. Also while nothing is open yet: a job that is being
-   * taken up may go on with the tasks that it had.
-   */
-  public boolean worksFor(SiteName site) {
-    return open.map(phase -> phase.state().tasks().get(site))
-        .map(task -> task.state().isWorking())
-        .orElse(open.isEmpty() && !sites.isOnHold());
   }
 
   // ---- one phase after the other, from wherever the ledger says that the job stands ----
 
-  private boolean isHalted() {
-    return halt.isPresent() || done.isDone();
-  }
-
   private <T> void whenDone(CompletableFuture<T> work, Consumer<T> then) {
-    context.pending().whenDone(work, then, this::cannotGoOn);
+    context.pending().whenDone(work, then, ending::cannotGoOn);
   }
 
   private void initialised(ModelReference initial) {
     published(initial);
-    if (!isHalted()) {
+    if (!ending.isHalted()) {
       evaluateInitial(initial);
     }
   }
 
-  /** A new head: every connected site gets its entry. */
-  private void published(ModelReference model) {
+  /** Makes a model the head, and returns its log entry as the sites were sent it. */
+  private Optional<Envelope> published(ModelReference model) {
     head = Optional.of(model);
-    history.classes.published(model);
-    newestEntry = answers.entries(context.runId(), model.round(), 1);
-    sites.connected.forEach(this::sendNewestEntry);
-  }
-
-  private void sendNewestEntry(SiteName site) {
-    newestEntry.ifPresent(entry -> context.gateway().send(site, entry));
+    history.classes().published(model);
+    return inbox.announce(model);
   }
 
   private void reopened(ModelReference model) {
     round = model.round();
     published(model);
-    if (isHalted()) {
+    if (ending.isHalted()) {
       return;
     }
     LOG.info("job={} goes on after round {}", context.runId(), jobRound());
@@ -417,7 +276,7 @@ public final class JobRunner {
   }
 
   private void goOn(ModelReference model) {
-    if (isHalted()) {
+    if (ending.isHalted()) {
       return;
     }
     history.start();
@@ -434,12 +293,6 @@ public final class JobRunner {
     judge(model, result, context.spec().round().cohort());
   }
 
-  private RoundEffect.RecordAttempt aborted(int ofRound, AttemptRow row) {
-    List<UploadRow> uploads = context.ledger().uploads(context.runId(), ofRound);
-    return new RoundEffect.RecordAttempt(
-        row.attempt(), Optional.empty(), row.reason(), AttemptRows.ended(row, uploads));
-  }
-
   /** Goes on with the round after the head, if anything of it stands in the ledger. */
   private void reopenRound(ModelReference base) {
     int next = base.round() + 1;
@@ -452,53 +305,60 @@ public final class JobRunner {
     round = next;
     boolean failed = row.phase() == AttemptRow.Phase.FAILED;
     if (failed || row.phase() == AttemptRow.Phase.ABORTED) {
-      history.aborted(base, aborted(next, row));
+      SiteTasks tasks = AttemptRows.ended(row, context.ledger().uploads(context.runId(), next));
+      history.aborted(
+          base,
+          new RoundEffect.RecordAttempt(row.attempt(), Optional.empty(), row.reason(), tasks));
     }
     if (failed) {
-      end(JobState.FAILED, failure(row.reason()));
+      ending.end(JobState.FAILED, failure(row.reason()));
       return;
     }
     List<UploadRow> uploads = context.ledger().uploads(context.runId(), next);
     Recovered known = AttemptRows.recovered(row, uploads);
-    train(
-        base,
-        Optional.of(
-            base.next().sites() instanceof RoundStep.RollCall || plans.forgetsRefusals
-                ? known.withoutRefusals()
-                : known));
+    train(base, Optional.of(plans.resumed(base.next(), known)));
   }
 
   private void evaluateInitial(ModelReference initial) {
-    if (sites.awaitsMembers(why -> end(JobState.FAILED, why))) {
+    if (sites.awaitsMembers(why -> ending.end(JobState.FAILED, why))) {
+      inbox.setAnswering(true);
       return;
     }
     history.start();
     if (context.spec().evaluatesOnTest()) {
-      history.initial(initial.digest(), test.judge(initial));
+      history.initial(initial.digest(), test.orElseThrow().judge(initial));
       nextRound();
       return;
     }
     evaluate(
         plans.evaluation(
             0,
-            sites.roundZero.wantedSites(),
+            sites.roundZero().wantedSites(),
             context.spec().round().startWaitMillis(),
             Optional.empty()),
         initial,
         finished -> {
-          if (sites.isHeld(
-              Optional.of(RoundZero.answering(finished)), () -> evaluateInitial(initial))) {
+          if (isHeld(Optional.of(RoundZero.answering(finished)), () -> evaluateInitial(initial))) {
             return;
           }
-          RoundZero.Outcome outcome = sites.roundZero.conclude(initial, finished);
+          RoundZero.Outcome outcome = sites.roundZero().conclude(initial, finished);
           switch (outcome.next()) {
             case GO_ON -> nextRound();
             case REPEAT -> evaluateInitial(initial);
             case PAUSE -> pause(outcome.reason());
-            case STRAND -> setAside(new Halt(JobState.STRANDED, outcome.reason()));
-            case FAIL -> end(JobState.FAILED, outcome.reason());
+            case STRAND -> setAside(JobState.STRANDED, outcome.reason());
+            case FAIL -> ending.end(JobState.FAILED, outcome.reason());
           }
         });
+  }
+
+  /** Whether the job must wait for further sites. If so, their arrival runs the given step. */
+  private boolean isHeld(Optional<Set<SiteName>> asked, Runnable then) {
+    boolean held = sites.isHeld(asked, then);
+    if (held) {
+      inbox.setAnswering(true);
+    }
+    return held;
   }
 
   private void evaluate(
@@ -525,16 +385,16 @@ public final class JobRunner {
 
   private void nextRound() {
     ModelReference base = head.orElseThrow();
-    if (halt.isPresent()) {
-      haltWhenIdle();
+    if (ending.halt().isPresent()) {
+      ending.haltWhenIdle();
     } else if (base.ending().isPresent()) {
       String failure = base.ending().orElseThrow().failure();
-      end(failure == null ? JobState.COMPLETED : JobState.FAILED, failure);
+      ending.end(failure == null ? JobState.COMPLETED : JobState.FAILED, failure);
     } else if (base.next().round() > context.spec().rounds()
         || history.best().whyEnough() != null) {
       finish(base);
     } else if (!context.program().isOpenToClasses(base.next(), base.untrained().isPresent())
-        || !sites.isHeld(Optional.empty(), this::nextRound)) {
+        || !isHeld(Optional.empty(), this::nextRound)) {
       round = base.round() + 1;
       if (base.round() == 0 || base.isResult()) {
         history.start();
@@ -546,21 +406,19 @@ public final class JobRunner {
   private void train(ModelReference base, Optional<Recovered> recovered) {
     try {
       if (context.masks().isPresent()) {
-        context
-            .masks()
-            .get()
-            .found(
-                context.crash(),
-                site -> history.frozen().admits(site) && !sites.roundZero.hasLeft(site));
+        JobMasks masks = context.masks().get();
+        masks.found(
+            context.crash(),
+            site -> history.frozen().admits(site) && !sites.roundZero().hasLeft(site));
       }
     } catch (StatementException e) {
-      end(JobState.FAILED, e.getMessage());
+      ending.end(JobState.FAILED, e.getMessage());
       return;
     }
     state = ShownState.TRAINING;
     Optional<Set<SiteName>> chosen = plans.sites(base);
     RoundPlan plan =
-        plans.round(base.next(), chosen, recovered, sites.connected, sites.absent.size());
+        plans.round(base.next(), chosen, recovered, sites.connected(), sites.absent().size());
     open(
         new RoundDriver(
             context, messages, plan, chosen, base, recovered, history, this::roundEnded));
@@ -568,27 +426,27 @@ public final class JobRunner {
 
   private void open(Phase next) {
     open = Optional.of(next);
-    next.begin(new TreeSet<>(sites.connected));
+    next.begin(new TreeSet<>(sites.connected()));
     inbox.release();
   }
 
-  private void roundEnded(RoundDriver.Ending ending) {
-    if (ending instanceof RoundDriver.Published published) {
-      roundPublished(published.attempt(), published.model());
-    } else if (ending instanceof RoundDriver.Failed failed) {
-      roundFailed(failed.reason());
-    } else if (ending instanceof RoundDriver.SetAside aside) {
-      halt = halt.or(() -> Optional.of(new Halt(aside.state(), aside.reason())));
-      haltWhenIdle();
+  private void roundEnded(RoundDriver.Ending how) {
+    switch (how) {
+      case RoundDriver.Published(var attempt, var model) -> roundPublished(attempt, model);
+      case RoundDriver.Failed(String why) -> roundFailed(why);
+      case RoundDriver.SetAside(JobState as, String why) -> {
+        ending.request(as, why);
+        ending.haltWhenIdle();
+      }
     }
   }
 
   private void roundFailed(String why) {
     closePhase();
-    if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
-      halted();
+    if (ending.isStopping()) {
+      ending.halted();
     } else {
-      end(JobState.FAILED, failure(why));
+      ending.end(JobState.FAILED, failure(why));
     }
   }
 
@@ -617,8 +475,7 @@ public final class JobRunner {
     closePhase();
     String baseDigest = head.orElseThrow().digest();
     context.uploads().roundEnded(round);
-    published(model);
-    bounded.roundPublished(newestEntry.map(sent -> sent.getLogEntries().getEntries(0)));
+    bounded.roundPublished(published(model).map(sent -> sent.getLogEntries().getEntries(0)));
     if (!model.isResult()) {
       nextRound();
       return;
@@ -636,10 +493,11 @@ public final class JobRunner {
         model.solve().isPresent()
             ? RoundResult.of(context, model)
             : new RoundResult(jobRound(), round, baseDigest, committed, Optional.empty());
+    Optional<JobEnding.Halt> halt = ending.halt();
     if (halt.isEmpty()) { // whoever is there has just taken part
       judge(model, result, 1);
     } else if (halt.get().isPause()) { // it came meanwhile; the model is evaluated later
-      haltWhenIdle();
+      ending.haltWhenIdle();
     } else {
       String why = "not evaluated: " + halt.get().reason();
       evaluated(result, history.heldOut(new EvaluationState.Finished(why, SiteTasks.EMPTY)));
@@ -653,7 +511,7 @@ public final class JobRunner {
     } else if (!context.spec().evaluates(result.round())) {
       evaluated(result, null);
     } else if (context.spec().evaluatesOnTest()) {
-      evaluated(result, test.judge(model));
+      evaluated(result, test.orElseThrow().judge(model));
     } else if (model.scores().isPresent() && !plans.asksOwnScores(model.round())) {
       evaluated(result, history.heldOut(model.scores().get(), model.round(), List.of()));
     } else {
@@ -681,8 +539,6 @@ public final class JobRunner {
     nextRound();
   }
 
-  // ---- how the job ends ----
-
   /**
    * No more rounds. A finished model that is not the newest is evaluated once more: that brings it
    * to every site before the job ends, and this process with it.
@@ -692,7 +548,7 @@ public final class JobRunner {
     int last = newest.next().roundsDone();
     String why = last < context.spec().rounds() ? history.best().whyEnough() : null;
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
-      end(
+      ending.end(
           JobState.FAILED,
           kept.heldOut().sites().stream()
               .filter(site -> site.reason() != null && context.spec().asksStatistics())
@@ -700,108 +556,38 @@ public final class JobRunner {
               .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
               .orElse(kept.heldOut().whyNoLoss()));
     } else if (kept.round() == last && kept.modelDigest().equals(newest.digest())) {
-      end(JobState.COMPLETED, why);
+      ending.end(JobState.COMPLETED, why);
     } else {
-      RoundRules rules = context.spec().round();
       context
           .pending()
           .whenDone(
               context.models().finish(kept.round(), kept.modelDigest()),
-              model -> {
-                if (context.spec().evaluatesOnTest()) {
-                  end(JobState.COMPLETED, why);
-                } else if (!isHalted()) {
-                  evaluate(
-                      Kinds.with(
-                          plans.evaluation(
-                              round, rules.quorum(), rules.rejoinGraceMillis(), Optional.empty()),
-                          "round",
-                          kept.round()),
-                      model,
-                      again -> end(JobState.COMPLETED, why));
-                } else if (halt.filter(wanted -> !wanted.isPause()).isPresent()) {
-                  end(JobState.COMPLETED, why); // nothing was left to stop
-                }
-              },
-              // No round rests on that model, so its damage must not hold up the home's other jobs.
-              failure -> {
-                if (failure instanceof UserErrorException) {
-                  end(
-                      JobState.FAILED,
-                      "its best model, of round %s, is missing or damaged; that of round %s is kept. `tributary job clone` trains again"
-                          .formatted(kept.round(), last));
-                } else {
-                  cannotGoOn(failure);
-                }
-              });
+              model -> deliver(model, kept.round(), why),
+              failure -> bestIsLost(failure, kept.round(), last));
     }
   }
 
-  /** Ends the job as it was asked to, once nothing is open: a round may have to fold first. */
-  private void haltWhenIdle() {
-    context.pending().whenIdle(this::halted);
+  private void deliver(ModelReference best, int bestRound, String why) {
+    if (context.spec().evaluatesOnTest() || ending.isStopping()) { // nothing is left to stop
+      ending.end(JobState.COMPLETED, why);
+    } else if (!ending.isHalted()) {
+      RoundRules rules = context.spec().round();
+      EvaluationPlan plan =
+          plans.evaluation(round, rules.quorum(), rules.rejoinGraceMillis(), Optional.empty());
+      evaluate(
+          Kinds.with(plan, "round", bestRound), best, _ -> ending.end(JobState.COMPLETED, why));
+    }
   }
 
-  /** Nothing is open and nothing under way any more. */
-  private void halted() {
-    Halt wanted = halt.orElseThrow();
-    if (wanted.isPause()) {
-      leave(ShownState.PAUSED, wanted.reason());
+  /** No round rests on that model, so its damage must not hold up the home's other jobs. */
+  private void bestIsLost(Throwable failure, int bestRound, int lastRound) {
+    if (failure instanceof UserErrorException) {
+      ending.end(
+          JobState.FAILED,
+          "its best model, of round %s, is missing or damaged; that of round %s is kept. `tributary job clone` trains again"
+              .formatted(bestRound, lastRound));
     } else {
-      end(JobState.STOPPED, wanted.reason());
-    }
-  }
-
-  /** Nothing has become of the job: it goes on at the next start, when the cause is mended. */
-  private void cannotGoOn(Throwable failure) {
-    if (done.isDone()) {
-      return;
-    }
-    String why = PendingWork.reason(failure);
-    if (failure instanceof UserErrorException refused) {
-      state = ShownState.FAILED;
-      reason = why;
-      boolean unusedFirst = done.completeExceptionally(refused);
-    } else {
-      leave(ShownState.SUSPENDED, "the job cannot be taken up: " + why);
-    }
-  }
-
-  /** The job is over; that is durable before any site hears of it. */
-  private void end(JobState outcome, String why) {
-    if (done.isDone()) {
-      return;
-    }
-    String told = why == null ? "" : why;
-    context.ledger().setJobState(context.runId(), outcome, told);
-    context.crash().reached(CrashMoment.JOB_ENDED);
-    inbox.isAnswering = true;
-    if (round > 0) {
-      context.uploads().roundEnded(round);
-    }
-    try {
-      context
-          .gateway()
-          .broadcast(
-              LedgerAnswers.jobEnded(
-                  context.ledger(), context.job().in(outcome, told), history.best()));
-    } finally { // a caller waits for the end, whatever became of the message
-      leave(outcome.shown(), why);
-    }
-  }
-
-  /** This runner's part is over. */
-  private void leave(ShownState outcome, String why) {
-    state = outcome;
-    context.gateway().needChanged();
-    reason = why == null || why.isEmpty() ? null : why;
-    open = Optional.empty();
-    LOG.info("job={} {}{}", context.runId(), outcome, why == null ? "" : ": " + why);
-    try {
-      boolean unusedFirst = done.complete(reporter.summary(state, reason, head));
-    } catch (RuntimeException | Error e) {
-      LOG.error("job={} has no summary", context.runId(), e);
-      boolean unusedFirst = done.completeExceptionally(e);
+      ending.cannotGoOn(failure);
     }
   }
 
@@ -812,15 +598,15 @@ public final class JobRunner {
             state,
             sites.absence().orElse(reason),
             jobRound(),
-            stageInWork().filter(any -> !done.isDone()),
+            stageInWork().filter(any -> !done().isDone()),
             open,
             head,
-            sites.connected,
-            sites.absent,
+            sites.connected(),
+            sites.absent(),
             sites.members()));
   }
 
-  private final class OwnPhases implements AwaitedSites.Phases {
+  private final class OwnPhases implements AwaitedSites.Phases, JobEnding.Runner {
     @Override
     public Optional<Phase> open() {
       return open;
@@ -833,7 +619,7 @@ public final class JobRunner {
 
     @Override
     public boolean isHalted() {
-      return JobRunner.this.isHalted();
+      return ending.isHalted();
     }
 
     @Override
@@ -851,6 +637,18 @@ public final class JobRunner {
       open.ifPresent(Phase::abandon);
       open = Optional.empty();
       evaluateInitial(head.orElseThrow());
+    }
+
+    @Override
+    public void rest(ShownState outcome, String why) {
+      state = outcome;
+      reason = why;
+      open = Optional.empty();
+    }
+
+    @Override
+    public JobSummary summary() {
+      return reporter.summary(state, reason, head);
     }
   }
 }

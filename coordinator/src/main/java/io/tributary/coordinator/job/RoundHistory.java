@@ -72,7 +72,7 @@ final class RoundHistory {
   private Double initialLoss;
   private final BestRound best;
   private final FrozenSites frozen;
-  final SeenClasses classes;
+  private final SeenClasses classes;
 
   RoundHistory(JobContext context) {
     this.context = context;
@@ -152,6 +152,10 @@ final class RoundHistory {
 
   FrozenSites frozen() {
     return frozen;
+  }
+
+  SeenClasses classes() {
+    return classes;
   }
 
   BestRound best() {

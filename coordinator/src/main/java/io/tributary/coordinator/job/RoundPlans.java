@@ -35,17 +35,42 @@ import org.jspecify.annotations.NullMarked;
 public final class RoundPlans {
   private static final int AWAITED_ROUNDS = 12;
 
+  /**
+   * What decides a step's sites beside the job itself.
+   *
+   * @param chooser names each round's sites in place of the draw
+   * @param takesAllSites whether the cohort grows with sites that are enrolled later
+   * @param smallSites those for which the plan has added secure aggregation
+   */
+  public record Selection(
+      Optional<SiteChooser> chooser, boolean takesAllSites, List<String> smallSites) {}
+
   private final JobContext context;
   private final RoundHistory history;
-  SiteChooser chooser = base -> Optional.empty();
-  boolean forgetsRefusals;
-  boolean takesAllSites;
-  List<String> smallSites = List.of();
-  int expected; // by the step after a hold
+  private final Selection selection;
+  private boolean forgetsRefusals;
+  private int expected; // by the step after a hold
 
-  RoundPlans(JobContext context, RoundHistory history) {
+  RoundPlans(JobContext context, RoundHistory history, Selection selection) {
     this.context = context;
     this.history = history;
+    this.selection = selection;
+  }
+
+  /** Lets the next step gather so many sites, which may be busy with another job. */
+  void expect(int sites) {
+    expected = sites;
+  }
+
+  void forgetRefusals() {
+    forgetsRefusals = true;
+  }
+
+  /** Returns what an interrupted step goes on from. */
+  Recovered resumed(RoundStep step, Recovered known) {
+    return step.sites() instanceof RoundStep.RollCall || forgetsRefusals
+        ? known.withoutRefusals()
+        : known;
   }
 
   /** Returns the sites whose uploads count in a step. */
@@ -69,7 +94,8 @@ public final class RoundPlans {
    */
   boolean asksOwnScores(int sequence) {
     Set<SiteName> sites = sitesOf(context.ledger(), context.job(), sequence);
-    long small = sites.stream().filter(site -> smallSites.contains(site.value())).count();
+    long small =
+        sites.stream().filter(site -> selection.smallSites().contains(site.value())).count();
     return !context.gateway().waitsForSites() // a simulation
         || (small >= PrivacyRules.FEWEST_MEMBERS && small < sites.size());
   }
@@ -78,7 +104,7 @@ public final class RoundPlans {
   Optional<Set<SiteName>> sites(ModelReference base) {
     return base.next().sites() instanceof RoundStep.SameAs same
         ? Optional.of(sitesOf(context.ledger(), context.job(), same.sequence()))
-        : chooser.choose(base);
+        : selection.chooser().flatMap(chooser -> chooser.choose(base));
   }
 
   RoundPlan round(
@@ -205,7 +231,7 @@ public final class RoundPlans {
     RoundRules rules = job.round();
     int max = Math.min(2 * rules.cohort() - 1, job.aggregator().mostUpdates());
     int sites = Math.min(max, asked);
-    return takesAllSites
+    return selection.takesAllSites()
             && sites > rules.selectedSites()
             && !job.masksUpdates()
             && job.algorithm() == null

@@ -220,22 +220,23 @@ final class RoundUploads {
    * and goes on where it stood until the round's deadline.
    */
   private void failed(SiteName site, TaskId task, String what, Throwable failure) {
-    if (failure instanceof IOException) {
-      String reason =
-          "the coordinator cannot " + what + " the update: " + PendingWork.reason(failure);
-      LOG.error("task={} site={} {}", task, site, reason);
-      if (round.isOpen(site, task)) {
-        context.gateway().disconnect(site, reason);
+    switch (failure) {
+      case IOException disk -> {
+        String reason =
+            "the coordinator cannot " + what + " the update: " + PendingWork.reason(disk);
+        LOG.error("task={} site={} {}", task, site, reason);
+        if (round.isOpen(site, task)) {
+          context.gateway().disconnect(site, reason);
+        }
       }
-    } else if (failure instanceof ProtocolException broken) {
-      LOG.warn("task={} site={} broke the protocol: {}", task, site, broken.getMessage());
-      context.gateway().refuse(site, broken.code(), broken.getMessage());
-    } else if (failure instanceof Error error) {
-      throw error;
-    } else {
-      throw failure instanceof RuntimeException defect
-          ? defect
-          : new IllegalStateException("task " + task + ": the upload store failed", failure);
+      case ProtocolException broken -> {
+        LOG.warn("task={} site={} broke the protocol: {}", task, site, broken.getMessage());
+        context.gateway().refuse(site, broken.code(), broken.getMessage());
+      }
+      case Error error -> throw error;
+      case RuntimeException defect -> throw defect;
+      default ->
+          throw new IllegalStateException("task " + task + ": the upload store failed", failure);
     }
   }
 }

@@ -54,12 +54,12 @@ final class RoundZero {
   private final Map<SiteName, String> absent;
   private final BooleanSupplier halted;
   private final long startedMillis;
-  final Map<SiteName, String> declines = new HashMap<>();
-  int quorum;
-  int maxAbsent;
-  int expected;
+  private final Map<SiteName, String> declines = new HashMap<>();
+  private int quorum;
+  private int maxAbsent;
+  private int expected; // by the evaluation after a hold
 
-  /** The runner keeps the connected and the absent sites up to date. */
+  /** The connected and the absent sites are live, read-only views. */
   RoundZero(
       JobContext context,
       RoundHistory history,
@@ -73,6 +73,37 @@ final class RoundZero {
     this.halted = halted;
     this.startedMillis = context.now();
     this.quorum = context.spec().round().quorum();
+  }
+
+  int quorum() {
+    return quorum;
+  }
+
+  void declined(SiteName site, String why) {
+    declines.put(site, why);
+  }
+
+  /** Lets it begin without so many sites of the cohort, and returns whether that is news. */
+  boolean startWithout(int sites) {
+    boolean more = sites > maxAbsent;
+    maxAbsent = Math.max(maxAbsent, sites);
+    return more;
+  }
+
+  void expect(int sites) {
+    expected = sites;
+  }
+
+  /** Lowers the number of expected sites, and returns whether it was higher. */
+  boolean expectAtMost(int sites) {
+    boolean fewer = sites < expected;
+    expected = Math.min(expected, sites);
+    return fewer;
+  }
+
+  void settleFor(int sites) {
+    quorum = sites;
+    maxAbsent = context.spec().round().cohort();
   }
 
   /** The job's sites are still coming, so it waits for all of them. */

@@ -487,9 +487,9 @@ class JobRunnerTest {
     SiteName site = new SiteName("early");
     Envelope progress =
         Envelope.newBuilder().setTaskProgress(TaskProgress.getDefaultInstance()).build();
-    world.runner.received(site, progress); // its site waits for no answer
+    world.runner.inbox().received(site, progress); // its site waits for no answer
     for (int i = 0; i < 10; i++) {
-      world.runner.received(site, COMMIT);
+      world.runner.inbox().received(site, COMMIT);
     }
     assertThat(world.refusedConnections).isEmpty();
     world.play();
@@ -500,8 +500,8 @@ class JobRunnerTest {
   void forgetsWhatCameOnAConnectionThatIsGoneBeforeItWasAnswered() {
     World world = new World(home, World.job(1, World.rules(1, 1, 1)));
     SiteName site = new SiteName("gone");
-    world.runner.received(site, COMMIT);
-    world.runner.siteDisconnected(site);
+    world.runner.inbox().received(site, COMMIT);
+    world.runner.inbox().siteDisconnected(site);
     world.play();
     assertThat(world.refusedConnections).isEmpty();
   }

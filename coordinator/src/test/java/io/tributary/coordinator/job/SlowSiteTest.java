@@ -314,7 +314,7 @@ class SlowSiteTest {
             Optional.empty(),
             new RoundStep.SameAs(1, false));
     RoundPlan plan =
-        world.runner.plans.round(gradient, Optional.of(sites), Optional.empty(), sites, 0);
+        world.runner.plans().round(gradient, Optional.of(sites), Optional.empty(), sites, 0);
     RoundMachine machine = new RoundMachine(plan, true);
     RoundState state = machine.initial();
     for (RoundEvent event :

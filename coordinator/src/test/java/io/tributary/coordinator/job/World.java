@@ -191,7 +191,7 @@ final class World implements SiteGateway, Timer {
             mine::add,
             this::reached,
             (site, task, done, total) ->
-                mine.add(() -> runner.uploadAdvanced(site, task, done, total)));
+                mine.add(() -> runner.inbox().uploadAdvanced(site, task, done, total)));
     runner =
         new JobRunner(
             run,
@@ -221,7 +221,9 @@ final class World implements SiteGateway, Timer {
             this::reached,
             Optional.empty(),
             false,
-            List.of());
+            List.of(),
+            Optional.empty(),
+            new RoundPlans.Selection(Optional.empty(), false, List.of()));
     queue.add(runner::start);
   }
 
@@ -310,7 +312,7 @@ final class World implements SiteGateway, Timer {
   /** Another runner takes the run up in the same process: connections stay. */
   void resume() {
     birth();
-    connected.forEach(site -> queue.add(() -> runner.siteConnected(site)));
+    connected.forEach(site -> queue.add(() -> runner.inbox().siteConnected(site)));
   }
 
   static RoundRules rules(int cohort, int quorum, int maxAttempts) {
@@ -370,14 +372,14 @@ final class World implements SiteGateway, Timer {
   void connect(ScriptedSite site) {
     sites.put(site.name(), site);
     if (connected.add(site.name())) {
-      queue.add(() -> runner.siteConnected(site.name()));
+      queue.add(() -> runner.inbox().siteConnected(site.name()));
       site.connected();
     }
   }
 
   void disconnect(SiteName site) {
     if (connected.remove(site)) {
-      queue.add(() -> runner.siteDisconnected(site));
+      queue.add(() -> runner.inbox().siteDisconnected(site));
     }
   }
 
@@ -389,7 +391,7 @@ final class World implements SiteGateway, Timer {
     up += message.getSerializedSize();
     queue.add(() -> {
       if (connected.contains(site)) {
-        runner.received(site, message);
+        runner.inbox().received(site, message);
       }
     });
   }

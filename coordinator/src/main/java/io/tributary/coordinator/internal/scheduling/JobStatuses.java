@@ -7,7 +7,6 @@ import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.JobDetails;
 import io.tributary.coordinator.JobView;
-import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobMasks;
@@ -110,13 +109,13 @@ final class JobStatuses {
   /** Of the oldest job at work, or else of the newest job. */
   JobStatus current() {
     return active.all().stream()
-        .min(Comparator.comparing(Job::isParked))
+        .min(Comparator.comparing(ActiveJob::isParked))
         .map(this::liveStatus)
         .orElseGet(() -> statusOf(views.newest()));
   }
 
   /** Keeps the last status of a job that has come to rest. */
-  void rested(Job job) {
+  void rested(ActiveJob job) {
     lastStatuses.put(job.runId(), job.runner().status());
   }
 
@@ -140,7 +139,7 @@ final class JobStatuses {
   }
 
   private JobView withAbsent(JobView view) {
-    Job job =
+    ActiveJob job =
         active.find(view.runId()).filter(found -> !found.runner().done().isDone()).orElse(null);
     if (job == null) {
       return isQueued(view)
@@ -175,14 +174,14 @@ final class JobStatuses {
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
-  private JobStatus liveStatus(Job job) {
+  private JobStatus liveStatus(ActiveJob job) {
     JobStatus status = job.runner().status();
     // A runner that has come to rest says why itself, also while its files are still being closed.
     if (job.cause().isPresent() && !job.runner().done().isDone()) {
       status = Kinds.with(status, "waiting", job.siteWait().waiting().orElse(null));
       // An opening says more itself: who is missing, and who refuses.
       String reason =
-          !job.runner().isOpening()
+          !job.runner().sites().isOpening()
               ? job.cause().get()
               : status.reason() == null ? null : status.reason() + job.siteWait().advice();
       status = Kinds.with(status, "reason", reason);

@@ -122,7 +122,8 @@ final class JobStores {
                 .execute(() ->
                     runners
                         .apply(row.runId())
-                        .ifPresent(runner -> runner.uploadAdvanced(site, task, done, total))));
+                        .ifPresent(
+                            runner -> runner.inbox().uploadAdvanced(site, task, done, total))));
   }
 
   /** Brings {@code rounds.jsonl} of a job that ended before this start level with the ledger. */

@@ -2,6 +2,7 @@ package io.tributary.coordinator.internal.scheduling;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.wire.Caller;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.sites.KeptBySite;
 import io.tributary.coordinator.internal.sites.SiteVersion;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,6 +40,7 @@ public final class Membership {
   private final KeptBySite<SiteVersion> versions;
   private final Set<SiteName> seen = new HashSet<>();
   private final Set<SiteName> connected = new HashSet<>();
+  private final Map<SiteName, List<String>> capabilities = new HashMap<>();
   private volatile Mode mode = Mode.SIMULATED;
   private Supplier<Set<SiteName>> register = Set::of;
   private Set<SiteName> enrolled = Set.of();
@@ -89,6 +92,20 @@ public final class Membership {
   String whyAway(SiteName site, JobSpec job) {
     return whyAway(site)
         + lastVersion(site).flatMap(known -> known.objection(job)).map(", and "::concat).orElse("");
+  }
+
+  /** Notes what the client of a site has said that it can do. */
+  void capable(SiteName site, List<String> can) {
+    capabilities.put(site, can);
+  }
+
+  boolean can(SiteName site, String capability) {
+    return capabilities.getOrDefault(site, List.of()).contains(capability);
+  }
+
+  /** A site that has not connected to this process is taken to be up to date. */
+  SiteVersion version(SiteName site) {
+    return new SiteVersion(capabilities.getOrDefault(site, Caller.CAPABILITIES));
   }
 
   Optional<SiteVersion> lastVersion(SiteName site) {

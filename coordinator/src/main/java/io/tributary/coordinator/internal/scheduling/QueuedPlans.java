@@ -66,13 +66,13 @@ final class QueuedPlans {
       Path home,
       Ledger ledger,
       ConnectedSites sites,
-      ActiveJobs jobs,
+      Membership membership,
       Timer timer,
       Supplier<Audit> audit,
       Runnable lookAgain) {
-    this.survey = new SiteSurvey(home, sites, jobs, timer);
+    this.survey = new SiteSurvey(home, sites, membership, timer);
     this.ledger = ledger;
-    this.membership = jobs.membership();
+    this.membership = membership;
     this.timer = timer;
     this.audit = audit;
     this.lookAgain = lookAgain;

@@ -21,7 +21,6 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.Jobs;
 import io.tributary.coordinator.internal.backup.UnconfirmedJobs;
 import io.tributary.coordinator.internal.housekeeping.JobEraser;
-import io.tributary.coordinator.internal.scheduling.ActiveJobs.Job;
 import io.tributary.coordinator.internal.sites.BaseSender;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
@@ -114,25 +113,21 @@ public final class ServedJobs implements Jobs {
     this.unconfirmed = new UnconfirmedJobs(home, ledger);
     this.views = new JobViews(ledger, home, states(asked));
     BaseSender bases = new BaseSender(home, limits, ports, sites);
-    this.active =
-        new ActiveJobs(
-            ledger,
-            limits,
-            pace,
-            ports,
-            sites,
-            closed,
-            bases,
-            () -> audit,
-            this::startQueued,
-            membership,
-            options.maxRunningJobs());
+    ActiveJob.Shared shared =
+        new ActiveJob.Shared(ledger, limits, pace, ports, sites, closed, membership, () -> audit);
+    this.active = new ActiveJobs(shared, bases, this::startQueued, options.maxRunningJobs());
     this.stores =
         new JobStores(
-            home, ledger, limits, options, ports, runId -> active.find(runId).map(Job::runner));
+            home,
+            ledger,
+            limits,
+            options,
+            ports,
+            runId -> active.find(runId).map(ActiveJob::runner));
     this.statuses = new JobStatuses(views, active, sites);
     this.plans =
-        new QueuedPlans(home, ledger, sites, active, ports.timer(), () -> audit, this::startQueued);
+        new QueuedPlans(
+            home, ledger, sites, membership, ports.timer(), () -> audit, this::startQueued);
     this.intake = new JobIntake(home, ledger, limits, options, ports, membership, this::described);
   }
 
@@ -351,7 +346,7 @@ public final class ServedJobs implements Jobs {
   }
 
   private void takeUp(JobRow row) {
-    Job job;
+    ActiveJob job;
     try {
       job = assemble(row);
     } catch (UserErrorException e) { // its directories: the job is not to blame, and goes on later
@@ -378,7 +373,7 @@ public final class ServedJobs implements Jobs {
     }
   }
 
-  private Job assemble(JobRow row) {
+  private ActiveJob assemble(JobRow row) {
     StoredPlans stored = new StoredPlans(home);
     try {
       return active.add(row, stored, stores.open(row), stores.journal(row));
@@ -391,7 +386,7 @@ public final class ServedJobs implements Jobs {
     }
   }
 
-  private void begin(Job job) {
+  private void begin(ActiveJob job) {
     if (retried.remove(job.runId())) {
       job.runner().forgetRefusals();
     }
@@ -405,7 +400,7 @@ public final class ServedJobs implements Jobs {
   }
 
   /** Its runner has come to rest; its files are closed before anything else may use them. */
-  private void rested(Job job, Optional<JobSummary> summary, Throwable broken) {
+  private void rested(ActiveJob job, Optional<JobSummary> summary, Throwable broken) {
     if (broken != null) {
       fail(broken);
     } else if (!suspending || row(job.runId()).state().isEnded()) { // else a round may still write
@@ -421,7 +416,7 @@ public final class ServedJobs implements Jobs {
         });
   }
 
-  private void finished(Job job, Optional<JobSummary> summary) {
+  private void finished(ActiveJob job, Optional<JobSummary> summary) {
     statuses.rested(job);
     active.remove(job);
     Optional<Asked> wish = Optional.ofNullable(asked.remove(job.runId()));
@@ -491,7 +486,7 @@ public final class ServedJobs implements Jobs {
   }
 
   /** A job fails for lack of sites. All its work stays, here and at the sites. */
-  private void strand(Job job, String why) {
+  private void strand(ActiveJob job, String why) {
     ledger.setJobState(job.runId(), JobState.STRANDED, why);
     LOG.warn("job={} failed: {}", job.runId(), why);
     job.broadcast(
@@ -610,7 +605,7 @@ public final class ServedJobs implements Jobs {
 
   private CompletableFuture<JobRow> ask(JobRow row, boolean stop) {
     requireServing();
-    Job job = active.find(row.runId()).orElseThrow();
+    ActiveJob job = active.find(row.runId()).orElseThrow();
     Asked before = asked.get(row.runId());
     Asked now =
         new Asked(

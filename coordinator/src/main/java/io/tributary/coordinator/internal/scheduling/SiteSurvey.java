@@ -53,17 +53,14 @@ final class SiteSurvey {
 
   private final Membership membership;
   private final ConnectedSites connected;
-  private final ActiveJobs jobs;
   private final Timer timer;
   private final KeptBySite<SiteLimits> limits;
   private final Map<Long, Poll> polls = new HashMap<>();
   private long lastPoll;
 
-  SiteSurvey(Path home, ConnectedSites connected, ActiveJobs jobs, Timer timer) {
-
-    this.membership = jobs.membership();
+  SiteSurvey(Path home, ConnectedSites connected, Membership membership, Timer timer) {
+    this.membership = membership;
     this.connected = connected;
-    this.jobs = jobs;
     this.timer = timer;
     this.limits = KeptBySite.limits(home);
   }
@@ -179,7 +176,7 @@ final class SiteSurvey {
           || !(question.only().isEmpty() || question.only().contains(name))) {
         continue;
       }
-      Optional<String> objection = jobs.version(site).objection(job);
+      Optional<String> objection = membership.version(site).objection(job);
       boolean canAnswer = objection.isEmpty();
       answers.put(name, canAnswer ? SILENCE : SiteAnswer.assumed(objection.orElse(null)));
       if (canAnswer && !silent.contains(name)) {

@@ -118,11 +118,11 @@ final class SiteWait {
     if (settled) {
       return;
     }
-    answers.recovered(runner.sites().need()).forEach(runner::askAgain);
-    attendance = answers.attendance(runner.sites().need(), runner.isOpening());
+    answers.recovered(runner.sites().need()).forEach(runner.inbox()::askAgain);
+    attendance = answers.attendance(runner.sites().need(), runner.sites().isOpening());
     if (attendance.outlook() == Outlook.FAILS && lastAnswers.millisLeft().isEmpty()) {
       membership.refresh(); // a site may have been invited meanwhile
-      attendance = answers.attendance(runner.sites().need(), runner.isOpening());
+      attendance = answers.attendance(runner.sites().need(), runner.sites().isOpening());
     }
     doWithoutDecliningSites();
     Outlook outlook = attendance.outlook();
@@ -138,7 +138,7 @@ final class SiteWait {
     }
 
     RoundRules rules = job.spec().round();
-    boolean blocked = lacksSites && stopsClock() && !runner.isOpening();
+    boolean blocked = lacksSites && stopsClock() && !runner.sites().isOpening();
     boolean bounded = !waitsForEver() || dependsOnFailingSite();
     long waitMillis = rules.startWaitMillis();
     ownWait.runWhile(blocked && bounded && !postponed, waitMillis);
@@ -328,7 +328,8 @@ final class SiteWait {
   boolean stopsClock() {
     return (lacksSites || heldFor.isPresent())
         && runner.sites().onlyWaits()
-        && (!runner.isOpening() || (waitsForEver() && job.spec().round().openingMillis() == null));
+        && (!runner.sites().isOpening()
+            || (waitsForEver() && job.spec().round().openingMillis() == null));
   }
 
   /** Whom the job waits for, if it does. */

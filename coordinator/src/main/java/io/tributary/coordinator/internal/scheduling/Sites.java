@@ -192,9 +192,8 @@ public final class Sites {
   private void giveUpTasks(SiteName site) {
     // A job that goes on at once may ask this very site for the next thing: so again and again.
     for (Optional<TaskId> task = jobs.taskOf(site); task.isPresent(); task = jobs.taskOf(site)) {
-      ActiveJobs.Job job =
-          jobs.find(task.get().runId()).orElseThrow(); // one that leaves has no lease
-      job.runner().siteEjected(site);
+      ActiveJob job = jobs.find(task.get().runId()).orElseThrow(); // one that leaves has no lease
+      job.runner().inbox().siteEjected(site);
       job.ended(site, task.get());
     }
   }
@@ -316,7 +315,7 @@ public final class Sites {
         jobs.connected(site);
       }
       plans.survey.forgetLimits(site);
-      jobs.membership().keepVersion(site, jobs.version(site));
+      jobs.membership().keepVersion(site, jobs.membership().version(site));
       plans.sitesChanged();
       if (violations.containsKey(site)) {
         Runnable passed =
@@ -361,11 +360,12 @@ public final class Sites {
         entries(site, message);
       } else if (message.hasOpenAnswer()) {
         jobs.find(TaskId.fromProto(message.getOpenAnswer().getKey()).runId())
-            .ifPresent(job -> job.runner().memberAnswered(site, message.getOpenAnswer()));
+            .ifPresent(job -> job.runner().inbox().memberAnswered(site, message.getOpenAnswer()));
       } else if (message.hasBaseRequest()) {
         jobs.baseAsked(site, message.getBaseRequest());
       } else if (message.hasConsent()) {
-        jobs.answered(site, message.getConsent());
+        jobs.find(message.getConsent().getRunId())
+            .ifPresent(job -> job.consent().answered(site, message.getConsent()));
       } else if (message.hasCatalogue()) {
         catalogues.put(
             site, message.getCatalogue().toBuilder().clearRemarks().clearLimits().build());
@@ -388,7 +388,7 @@ public final class Sites {
   }
 
   private void ofTask(SiteName site, TaskId task, Envelope message) {
-    Optional<ActiveJobs.Job> job = jobs.find(task.runId());
+    Optional<ActiveJob> job = jobs.find(task.runId());
     if (job.isEmpty()) {
       closed.outcome(site, task).ifPresent(outcome -> connected.send(site, outcome));
       return;
@@ -397,12 +397,12 @@ public final class Sites {
       return; // its runner has given up, and would take what it does not know for late
     }
     if (message.hasTaskAnswer()) {
-      jobs.taskAnswered(job.get(), site, task, message.getTaskAnswer());
+      job.get().consent().taskAnswered(site, task, message.getTaskAnswer());
       if (message.getTaskAnswer().hasRefused() && job.get().isDeclinedBy(site)) {
         return; // its task has ended with the decline
       }
     }
-    job.get().runner().received(site, message);
+    job.get().runner().inbox().received(site, message);
     if (message.hasTaskAnswer() && message.getTaskAnswer().hasRefused()) {
       job.get().ended(site, task); // the job tells the site nothing more about it
     }
@@ -411,9 +411,9 @@ public final class Sites {
   private void entries(SiteName site, Envelope message) {
     LogRequest request = message.getLogRequest();
     closed.receipts(site, request).forEach(receipt -> connected.send(site, receipt));
-    Optional<ActiveJobs.Job> job = jobs.find(request.getRunId());
+    Optional<ActiveJob> job = jobs.find(request.getRunId());
     if (job.isPresent()) {
-      job.get().runner().received(site, message);
+      job.get().runner().inbox().received(site, message);
     } else {
       closed.entries(request).ifPresent(found -> connected.send(site, found));
     }

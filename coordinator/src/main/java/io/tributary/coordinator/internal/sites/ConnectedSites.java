@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * lost its network comes back before its old connection has timed out. A second agent with the
  * site's certificate is told from it by its home: it gets the place only when the first does not
  * answer ({@link #makeRoom}), for two that replace each other would never get anything done. Runs
- * reach the sites through their {@code ActiveJobs.Job}. Confined to the owner's thread.
+ * reach the sites through their {@code ActiveJob}. Confined to the owner's thread.
  */
 public final class ConnectedSites {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectedSites.class);
