@@ -125,7 +125,7 @@ final class JobReporter {
         context.gateway().bytesDown(),
         seconds(),
         recentPeakBytes(),
-        context.spec().analysis() == null ? null : true,
+        context.spec().method().isAnalysis() ? true : null,
         now.stage().filter(Stage::isExchange).map(Stage::exchange).orElse(null));
   }
 

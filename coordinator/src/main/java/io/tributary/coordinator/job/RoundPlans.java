@@ -1,10 +1,10 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.Algorithm;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.FittedRounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.program.RoundStep;
@@ -133,7 +133,8 @@ public final class RoundPlans {
     boolean flexible = context.isFlexible(Timeout.DEADLINE, rules.deadlineMillis());
     // A small site ends a short round at once, so a site that is not awaited never counts again.
     if ((fitted && !flexible)
-        || ((fitted || BalancedRounds.areIn(context.spec())) && lacksMostData(responsive))) {
+        || ((fitted || context.spec().method() == Method.BALANCED_ROUNDS)
+            && lacksMostData(responsive))) {
       unresponsive = Set.of();
     }
     var masks = context.masks().map(JobMasks::plan);
