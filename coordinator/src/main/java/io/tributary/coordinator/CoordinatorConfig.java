@@ -267,12 +267,6 @@ public record CoordinatorConfig(
       Long aggregationLimitMillis,
       Integer maxRunningJobs,
       Integer maxQueuedJobs) {
-    /** One job at a time. */
-    public static final int DEFAULT_RUNNING_JOBS = 1;
-
-    /** Jobs that wait unless stated otherwise. */
-    public static final int DEFAULT_QUEUED_JOBS = 100;
-
     /** Most jobs side by side: each holds a model's accumulators while it folds. */
     public static final int MOST_RUNNING_JOBS = 8;
 
@@ -301,9 +295,10 @@ public record CoordinatorConfig(
               : aggregationLimitMillis;
       Checks.range(
           "limits.aggregation-limit-millis", aggregationLimitMillis, 1_000, 7L * 86_400_000);
-      maxRunningJobs = maxRunningJobs == null ? DEFAULT_RUNNING_JOBS : maxRunningJobs;
+      CoordinatorCore.Options standard = CoordinatorCore.Options.DEFAULT;
+      maxRunningJobs = maxRunningJobs == null ? standard.maxRunningJobs() : maxRunningJobs;
       Checks.range("limits.max-running-jobs", maxRunningJobs, 1, MOST_RUNNING_JOBS);
-      maxQueuedJobs = maxQueuedJobs == null ? DEFAULT_QUEUED_JOBS : maxQueuedJobs;
+      maxQueuedJobs = maxQueuedJobs == null ? standard.maxQueuedJobs() : maxQueuedJobs;
       Checks.range("limits.max-queued-jobs", maxQueuedJobs, 1, MOST_QUEUED_JOBS);
     }
 

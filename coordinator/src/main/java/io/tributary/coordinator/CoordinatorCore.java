@@ -40,7 +40,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * A coordinator without sockets, threads and HTTP: the jobs of one home, the sites that are
- * connected, and what may be asked of both. {@link CoordinatorServer} gives it Netty, threads and
+ * connected, and what may be asked of both. {@code CoordinatorServer} gives it Netty, threads and
  * SQLite; the simulators give it fakes.
  *
  * <pre>
@@ -117,13 +117,7 @@ public final class CoordinatorCore {
       LongSupplier usableDiskBytes) {
     /** One job at a time, nothing kept, all the disk that one asks for. */
     public static final Options DEFAULT =
-        new Options(
-            CoordinatorConfig.Limits.DEFAULT_RUNNING_JOBS,
-            CoordinatorConfig.Limits.DEFAULT_QUEUED_JOBS,
-            false,
-            SpoolEncryption.NONE,
-            false,
-            () -> Long.MAX_VALUE);
+        new Options(1, 100, false, SpoolEncryption.NONE, false, () -> Long.MAX_VALUE);
   }
 
   /**

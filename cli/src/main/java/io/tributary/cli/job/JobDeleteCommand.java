@@ -4,6 +4,7 @@ import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobDeletion;
 import io.tributary.coordinator.internal.housekeeping.JobEraser;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
@@ -24,7 +25,7 @@ final class JobDeleteCommand extends JobCommand.OneJob {
     JobDeletion done =
         jobs() instanceof AdminClient coordinator
             ? coordinator.delete(name)
-            : JobEraser.inStoppedHome(CoordinatorConfig.read(config), name, Clock.systemUTC());
+            : inStoppedHome(CoordinatorConfig.read(config));
     return output.print(
         done,
         text -> {
@@ -35,5 +36,10 @@ final class JobDeleteCommand extends JobCommand.OneJob {
               done.freedBytes());
           done.kept().forEach(text::println);
         });
+  }
+
+  private JobDeletion inStoppedHome(CoordinatorConfig stopped) {
+    return JobEraser.inStoppedHome(
+        Path.of(stopped.home()), name, () -> stopped.audit(Clock.systemUTC()));
   }
 }

@@ -9,7 +9,6 @@ import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.AtomicRename;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobDeletion;
 import io.tributary.coordinator.internal.views.HomeJobs;
 import io.tributary.coordinator.ledger.JobRow;
@@ -28,7 +27,6 @@ import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,11 +65,11 @@ public final class JobEraser {
   }
 
   /** Deletes a job while no coordinator runs, as when its disk is full. */
-  public static JobDeletion inStoppedHome(CoordinatorConfig config, String name, Clock clock) {
-    String runId = new HomeJobs(Path.of(config.home())).job(name).job().runId();
-    try (CoordinatorHome home = CoordinatorHome.open(Path.of(config.home()));
+  public static JobDeletion inStoppedHome(Path directory, String name, Supplier<Audit> openAudit) {
+    String runId = new HomeJobs(directory).job(name).job().runId();
+    try (CoordinatorHome home = CoordinatorHome.open(directory);
         SqliteLedger ledger = SqliteLedger.examine(home.ledger(), home.path());
-        Audit audit = config.audit(clock)) {
+        Audit audit = openAudit.get()) {
       JobRow job = ledger.job(runId).orElseThrow();
       requireEnded(job);
       if (job.isStranded()) {

@@ -4,7 +4,6 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.coordinator.JobDetails;
-import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -53,7 +52,7 @@ public final class ExternalValidation {
     if (!Files.exists(CoordinatorHome.ledger(simulated))) {
       return inLedger(ledger, job, trained).map(details);
     }
-    JobReader own = JobReader.of(simulated);
+    HomeJobs own = new HomeJobs(simulated); // a simulation has no admin API to ask
     return own.jobs().stream().findFirst().map(only -> own.job(only.job()));
   }
 
