@@ -13,6 +13,7 @@ import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.UserErrorException.Topic;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.PageServer;
@@ -69,7 +70,6 @@ public final class AdminClient implements JobReader {
 
   private static final Duration SUBMISSION_PATIENCE = Duration.ofMinutes(2);
 
-  private static final String FORBIDDEN = " (status 403)";
   private static final byte[] NOTHING = {};
 
   /** Posting these twice does no harm. A piece of an upload names its place. */
@@ -163,7 +163,7 @@ public final class AdminClient implements JobReader {
     try {
       return List.of(as(get(path(name) + "/drafts").path("labels"), String[].class));
     } catch (UserErrorException e) {
-      if (e.getMessage().endsWith(FORBIDDEN)) {
+      if (e.isAbout(Topic.FORBIDDEN)) {
         return List.of(); // others than operators may still print a clone
       }
       throw e;
@@ -251,7 +251,7 @@ public final class AdminClient implements JobReader {
         try {
           return List.of(as(post(path(job.job()) + "/fetch", NOTHING), Part[].class));
         } catch (UserErrorException e) {
-          if (e.getMessage().endsWith(FORBIDDEN)) {
+          if (e.isAbout(Topic.FORBIDDEN)) {
             return List.of();
           }
           throw e;
@@ -384,7 +384,9 @@ public final class AdminClient implements JobReader {
     }
     for (UserErrorException.Kind kind : UserErrorException.Kind.values()) {
       if (kind.name().equalsIgnoreCase(body.path("kind").asText()) && code < 500 && code != 401) {
-        return new UserErrorException(kind, code == 403 ? message + FORBIDDEN : message);
+        return code == 403
+            ? new UserErrorException(kind, message + " (status 403)").about(Topic.FORBIDDEN)
+            : new UserErrorException(kind, message);
       }
     }
     String answer = "the coordinator answers " + code + ": " + message;

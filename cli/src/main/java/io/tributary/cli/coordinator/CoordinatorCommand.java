@@ -155,7 +155,7 @@ final class CoordinatorCommand extends Noun {
       }
       Optional<AnalysisReport> report =
           summary
-              .filter(ended -> ended.isCompleted() && spelled.orElseThrow().analysis() != null)
+              .filter(ended -> ended.isCompleted() && spelled.orElseThrow().method().isAnalysis())
               .flatMap(ended -> AnalysisReport.in(Path.of(ended.modelDirectory())));
       Map<String, Object> json = Json.fields(summary.get());
       report.ifPresent(found -> json.put(AnalysisReport.KEY, found.result()));
@@ -174,7 +174,7 @@ final class CoordinatorCommand extends Noun {
             }
             report.ifPresent(found -> text.printf("%s%n%n", found.text()));
             printEnd(text, spelled.orElseThrow(), summary.get(), Path.of(coordinator.home()));
-            if (spelled.orElseThrow().analysis() != null) {
+            if (spelled.orElseThrow().method().isAnalysis()) {
               NextSteps.afterAnalysis(text, summary.get(), config);
             } else if (!spelled.orElseThrow().asksStatistics()) {
               NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
@@ -197,7 +197,7 @@ final class CoordinatorCommand extends Noun {
     }
 
     private static void printEnd(PrintWriter out, JobSpec job, JobSummary summary, Path home) {
-      if (summary.modelDigest() != null && job.analysis() == null) {
+      if (summary.modelDigest() != null && !job.method().isAnalysis()) {
         out.printf("model %s%n", summary.modelDigest());
       }
       out.println("The job ran for " + Durations.ofSeconds(summary.seconds()) + ".");

@@ -75,7 +75,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
     boolean completed = ShownState.of(status.state()) == ShownState.COMPLETED;
     Optional<JobResult> result =
         completed
-                && spec.analysis() != null
+                && spec.method().isAnalysis()
                 && !JobResults.isDeleted(jobs().job(status.job()).job())
             ? Optional.of(jobs().result(status.job()))
             : Optional.empty();

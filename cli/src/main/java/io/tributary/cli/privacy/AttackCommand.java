@@ -269,10 +269,9 @@ final class AttackCommand extends Verb {
       }
       if (keep != null
           && e instanceof UserErrorException other
-          && other.getMessage() != null
-          && other.getMessage().contains("holds another simulation")) {
+          && other.isAbout(UserErrorException.Topic.OTHER_SIMULATION)) {
         throw new UserErrorException(
-            other.kind(), other.getMessage().replace("--out", "--keep"), e);
+            other.kind(), String.valueOf(other.getMessage()).replace("--out", "--keep"), e);
       }
       throw e;
     }

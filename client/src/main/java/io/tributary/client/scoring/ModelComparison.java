@@ -287,9 +287,7 @@ public record ModelComparison(
       return "There is no %s of %s, because it diverged.".formatted(metric, name);
     }
     // With too few records, "within chance" would claim more than the table does.
-    return difference
-        .sentence("the federated model", name)
-        .replace("is within chance", "is " + model.verdict(difference));
+    return difference.sentence("the federated model", name, model.verdict(difference));
   }
 
   private String bySite(Metric metric, Map<String, ComparedModel> models) {

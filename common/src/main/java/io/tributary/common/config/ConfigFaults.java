@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
+import io.tributary.common.config.UserErrorException.Topic;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.List;
@@ -60,8 +61,9 @@ final class ConfigFaults {
   }
 
   /** Explains a key that should not be there. */
-  UserErrorException ofKey(String key, String what) {
-    return fault(place(key).map(found -> found.key), what, null);
+  UserErrorException ofUnknownKey(String key, String advice) {
+    return fault(place(key).map(found -> found.key), "unknown key " + key + ": " + advice, null)
+        .about(Topic.UNKNOWN_KEY);
   }
 
   /**
@@ -121,10 +123,12 @@ final class ConfigFaults {
       String name = step.getFieldName();
       value = value == null ? null : name == null ? value.get(step.getIndex()) : value.get(name);
     }
-    String what;
     if (e instanceof UnrecognizedPropertyException) {
-      what = "unknown key " + key;
-    } else if (e.getCause() instanceof InputCoercionException) {
+      return fault(place(key).map(found -> found.value), "unknown key " + key, e)
+          .about(Topic.UNKNOWN_KEY);
+    }
+    String what;
+    if (e.getCause() instanceof InputCoercionException) {
       what = key + " is " + shown(value) + ", which is too large a number";
     } else if (key.isEmpty()) {
       what =

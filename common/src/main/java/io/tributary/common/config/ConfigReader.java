@@ -299,9 +299,7 @@ public final class ConfigReader {
                 .findFirst()
                 .map(telltale -> "this looks like " + TELLTALES.get(telltale) + " file; ")
                 .orElse("");
-        throw faults.ofKey(
-            key,
-            "unknown key " + key + ": " + kind + advice.of(entry.getKey(), group, known.keySet()));
+        throw faults.ofUnknownKey(key, kind + advice.of(entry.getKey(), group, known.keySet()));
       }
       refuseUnknownKeys(mapper, entry.getValue(), valueType, key, faults, advice);
     }

@@ -1,6 +1,7 @@
 package io.tributary.common.config;
 
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What went wrong for a reason the user can act on: a bad key in a file, a missing certificate, a
@@ -34,7 +35,15 @@ public final class UserErrorException extends RuntimeException {
     }
   }
 
+  /** The errors that some caller tells from the others, to go on or to give its own advice. */
+  public enum Topic {
+    UNKNOWN_KEY,
+    FORBIDDEN,
+    OTHER_SIMULATION
+  }
+
   private final Kind kind;
+  private @Nullable Topic topic;
 
   /** Makes an error with a message that is printed alone. */
   public UserErrorException(Kind kind, String message) {
@@ -75,6 +84,18 @@ public final class UserErrorException extends RuntimeException {
   /** The same with a cause. */
   public static UserErrorException refused(String message, Throwable cause) {
     return new UserErrorException(Kind.REFUSED, message, cause);
+  }
+
+  /** Gives a new error its topic. */
+  public UserErrorException about(Topic topic) {
+    this.topic = topic;
+    return this;
+  }
+
+  /** Whether this error, or one that it explains, has the topic. */
+  public boolean isAbout(Topic wanted) {
+    return topic == wanted
+        || (getCause() instanceof UserErrorException cause && cause.isAbout(wanted));
   }
 
   /** Returns how the process should end. */

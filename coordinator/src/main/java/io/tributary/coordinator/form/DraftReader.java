@@ -71,7 +71,7 @@ final class DraftReader {
     } catch (UserErrorException e) {
       String why = String.valueOf(e.getMessage());
       if (origin == Origin.FORM
-          || why.contains("unknown key")
+          || e.isAbout(UserErrorException.Topic.UNKNOWN_KEY)
           || !MAY_DEPEND_ON_MODEL.matcher(why).find()) {
         throw e;
       }

@@ -43,14 +43,15 @@ public record PoisoningExperiment(
    * @param classes whether the summary has accuracies; else it has losses
    * @param summary a row for each rule
    * @param runs a row for each simulation
+   * @param anyFailed whether a poisoned job did not reach its end
    */
   public record Result(
-      String name, JobSpec job, boolean classes, Sheet.Table summary, Sheet.Table runs) {
-    /** Whether a poisoned job did not reach its end. */
-    public boolean anyFailed() {
-      return summary.rows().stream().anyMatch(row -> row.contains("job failed"));
-    }
-  }
+      String name,
+      JobSpec job,
+      boolean classes,
+      Sheet.Table summary,
+      Sheet.Table runs,
+      boolean anyFailed) {}
 
   private interface Play {
     Poisoning.Outcome play(Poisoning.Kind kind, JobSpec job, String folder) throws IOException;
@@ -133,7 +134,7 @@ public record PoisoningExperiment(
         work.add(() -> play.play(kind, under, folder));
       }
     });
-    return result(name, plain, classes, kinds, byName, all(progress, work).iterator());
+    return result(name, plain, classes, kinds, byName, all(progress, work));
   }
 
   private static Result result(
@@ -142,7 +143,8 @@ public record PoisoningExperiment(
       boolean classes,
       List<Poisoning.Kind> kinds,
       Map<String, AggregationRules> byName,
-      Iterator<Poisoning.Outcome> played) {
+      List<Poisoning.Outcome> all) {
+    Iterator<Poisoning.Outcome> played = all.iterator();
     List<List<Object>> brief = new ArrayList<>();
     List<List<Object>> whole = new ArrayList<>();
     byName.forEach((rule, stated) -> {
@@ -202,6 +204,7 @@ public record PoisoningExperiment(
                 "attack",
                 "accuracy",
                 "backdoor"),
-            whole));
+            whole),
+        all.stream().anyMatch(outcome -> outcome.loss() == null));
   }
 }

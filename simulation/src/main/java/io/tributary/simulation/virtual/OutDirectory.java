@@ -246,13 +246,14 @@ public final class OutDirectory {
     if (!differences.isEmpty()) {
       int shown = Math.min(MOST_DIFFERENCES, differences.size());
       throw new UserErrorException(
-          Kind.REFUSED,
-          "--out "
-              + path
-              + " holds another simulation: "
-              + String.join("; ", differences.subList(0, shown))
-              + (differences.size() > shown ? "; …" : "")
-              + ": name another --out, or give the command that began it");
+              Kind.REFUSED,
+              "--out "
+                  + path
+                  + " holds another simulation: "
+                  + String.join("; ", differences.subList(0, shown))
+                  + (differences.size() > shown ? "; …" : "")
+                  + ": name another --out, or give the command that began it")
+          .about(UserErrorException.Topic.OTHER_SIMULATION);
     }
   }
 

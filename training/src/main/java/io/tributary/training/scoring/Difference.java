@@ -44,9 +44,14 @@ public record Difference(Metric metric, Estimate estimate, double p, boolean neg
 
   /** The verdict and the size, with these names for the two models. */
   public String sentence(String first, String second) {
+    return sentence(first, second, Verdict.WITHIN_CHANCE.toString());
+  }
+
+  /** The same with other words for a difference that may be chance. */
+  public String sentence(String first, String second, String byChance) {
     String verdict =
         switch (verdict()) {
-          case WITHIN_CHANCE -> "the difference from " + second + " is within chance";
+          case WITHIN_CHANCE -> "the difference from " + second + " is " + byChance;
           case NEGLIGIBLY_DIFFERENT -> "the difference from " + second + " is negligible";
           case BETTER, WORSE -> first + " is " + verdict() + " than " + second;
         };

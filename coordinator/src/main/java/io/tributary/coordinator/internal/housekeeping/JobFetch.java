@@ -58,7 +58,7 @@ public final class JobFetch {
     JobDetails details = current.get();
     JobView job = details.job();
 
-    if ((spec.asksStatistics() || spec.analysis() != null)
+    if ((spec.asksStatistics() || spec.method().isAnalysis())
         && JobViews.state(job) != ShownState.COMPLETED) {
       throw UserErrorException.refused(
           "job %s is %s, and only a completed one has a result: see `tributary job show %1$s`"
@@ -70,7 +70,7 @@ public final class JobFetch {
           if (spec.asksStatistics()) {
             RunResult.Answered found = statistics(spec, details);
             writeResult(unfinished, found.figures(), found.text());
-          } else if (spec.analysis() != null) {
+          } else if (spec.method().isAnalysis()) {
             JobResult result = analysis.get();
             writeResult(unfinished, result.analysis(), result.text());
             boolean unusedAllowed = copyModel(job, unfinished);

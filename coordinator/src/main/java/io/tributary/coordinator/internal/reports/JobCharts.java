@@ -145,7 +145,7 @@ final class JobCharts {
 
   /** The time and the traffic of each round. */
   List<Section> costs() {
-    boolean large = job.updateBytes() * job.round().cohort() > 1_000_000;
+    boolean large = job.sizes().updateBytes() * job.round().cohort() > 1_000_000;
     double unit = large ? 1e6 : 1e3;
     if (!result.hasScores() || !isCurve(series("", RoundRecord::seconds))) {
       return List.of();

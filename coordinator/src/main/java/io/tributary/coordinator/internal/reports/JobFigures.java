@@ -92,11 +92,12 @@ public final class JobFigures {
 
   Section yaml() {
     return new Sheet.Text(
-        job.analysis() != null ? "The job" : "The job, with all defaults", JobYaml.forReading(job));
+        job.method().isAnalysis() ? "The job" : "The job, with all defaults",
+        JobYaml.forReading(job));
   }
 
   Cell state(ShownState state, int round, String reason) {
-    boolean planned = job.analysis() == null; // an analysis has only an upper bound
+    boolean planned = !job.method().isAnalysis(); // an analysis has only an upper bound
     return new Cell(
         (job.rounds() == 0 ? "" : "Round " + round + (planned ? " of " + job.rounds() : "") + ", ")
             + (reason == null || reason.isEmpty()
@@ -127,7 +128,7 @@ public final class JobFigures {
 
   Map<String, Cell> results(JobView view, RunResult result) {
     if (!result.hasScores()) {
-      return job.analysis() != null
+      return job.method().isAnalysis()
           ? facts("analysis", job.analysis().method())
           : facts("result", "statistics");
     }

@@ -52,7 +52,7 @@ public record JobScore(
    */
   static Optional<JobScore> stored(JobSpec job, JobView view, Ledger ledger) {
     try {
-      if (job.analysis() != null) {
+      if (job.method().isAnalysis()) {
         return trees(job, view).flatMap(JobScore::ofTrees);
       }
       return ledger.records(view.runId()).reversed().stream() // so that only the newest are parsed
@@ -68,7 +68,7 @@ public record JobScore(
 
   /** The result of a completed job of boosted trees. */
   static Optional<BoostedTrees> trees(JobSpec job, JobView view) {
-    return job.analysis() != null
+    return job.method().isAnalysis()
             && job.analysis().trees() != null
             && JobViews.state(view) == ShownState.COMPLETED
             && view.modelDirectory() != null

@@ -173,7 +173,7 @@ public final class LiveSheet {
               "this round",
               phase(status),
               "ends in",
-              job.analysis() == null ? timeLeft(view) : null));
+              job.method().isAnalysis() ? null : timeLeft(view)));
     }
     facts.putAll(figures.study(view));
     facts.put("submitted", Cell.of(view.submittedAt()));
@@ -203,7 +203,7 @@ public final class LiveSheet {
     if (JobResults.isDeleted(view)) {
       return List.of("clone");
     }
-    return view.modelDigest() != null && job.analysis() == null && job.rounds() > 0
+    return view.modelDigest() != null && !job.method().isAnalysis() && job.rounds() > 0
         ? List.of("continue", "clone", "delete")
         : List.of("clone", "delete");
   }
@@ -247,9 +247,9 @@ public final class LiveSheet {
     try {
       if (conclusion == null) {
         conclusion =
-            job.analysis() == null
-                ? figures.warnings(history)
-                : JobResults.report(Path.of(view.modelDirectory()), view.modelDigest()).page();
+            job.method().isAnalysis()
+                ? JobResults.report(Path.of(view.modelDirectory()), view.modelDigest()).page()
+                : figures.warnings(history);
       }
       return conclusion;
     } catch (UserErrorException e) {

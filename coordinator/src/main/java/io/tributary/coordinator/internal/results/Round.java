@@ -107,7 +107,7 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
    * place of a loss, and a site reports 0 if noise takes its loss below that.
    */
   static @Nullable Double shown(JobSpec job, @Nullable Double loss) {
-    boolean hasNone = job.asksStatistics() || job.analysis() != null;
+    boolean hasNone = job.asksStatistics() || job.method().isAnalysis();
     return loss == null || hasNone || (Measure.isNoisy(job) && loss == 0) ? null : loss;
   }
 

@@ -131,7 +131,7 @@ public final class JobViews {
         keptDigest(row, head),
         modelDirectory(row, head),
         row.submittedAt().truncatedTo(ChronoUnit.SECONDS).toString(),
-        row.spec().analysis() == null ? null : true,
+        row.spec().method().isAnalysis() ? true : null,
         ledger.submitter(row.runId()).orElse(null),
         sites.taking(),
         sites.missing().isEmpty() ? null : sites.missing(),
@@ -381,7 +381,7 @@ public final class JobViews {
         records.stream().mapToLong(RoundRecord::bytesDown).sum(),
         records.stream().mapToDouble(RoundRecord::seconds).sum(),
         null,
-        row.spec().analysis() == null ? null : true,
+        row.spec().method().isAnalysis() ? true : null,
         null);
   }
 
