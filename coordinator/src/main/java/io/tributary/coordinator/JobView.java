@@ -1,5 +1,6 @@
 package io.tributary.coordinator;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import java.util.Map;
  *     of them and can be resumed; else absent
  * @param waiting true if it has begun but cannot advance, for any reason; else absent
  * @param study the study that it belongs to; absent if it names none
+ * @param waitKind for the coordinator's own page, and not in the JSON; null without such a wait
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -45,7 +47,53 @@ public record JobView(
     Map<String, String> missingSites,
     Boolean waitsForSites,
     Boolean waiting,
-    String study) {
+    String study,
+    @JsonIgnore Wait waitKind) {
+
+  /** A wait whose reason continues the words "The job". */
+  public enum Wait {
+    /** It cannot go on yet. */
+    NEEDED,
+    /** It has its quorum, so its operator may let it go on without the other sites. */
+    OPTIONAL
+  }
+
+  public JobView(
+      String job,
+      String runId,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      String modelDigest,
+      String modelDirectory,
+      String submittedAt,
+      Boolean roundsAtMost,
+      String submittedBy,
+      List<String> sites,
+      Map<String, String> missingSites,
+      Boolean waitsForSites,
+      Boolean waiting,
+      String study) {
+    this(
+        job,
+        runId,
+        state,
+        reason,
+        round,
+        rounds,
+        modelDigest,
+        modelDirectory,
+        submittedAt,
+        roundsAtMost,
+        submittedBy,
+        sites,
+        missingSites,
+        waitsForSites,
+        waiting,
+        study,
+        null);
+  }
 
   /** The committed rounds in words, and of how many if that is known. */
   public String progress() {
