@@ -15,20 +15,17 @@ import io.tributary.client.internal.privacy.SiteMasks;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.storage.FinishedModels;
 import io.tributary.client.internal.storage.HomeStorage;
-import io.tributary.client.internal.task.ClientTask;
 import io.tributary.client.internal.task.ClientTasks;
 import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.Caller;
-import io.tributary.common.wire.ChunkSet;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
@@ -107,6 +104,7 @@ public final class ClientCore {
   private final ClientPorts ports;
   private final ClientStorage storage;
   private final ClientTasks tasks;
+  private final Optional<SiteMasks> masks;
   private final boolean solvesHeads;
   private final SiteConsent consent;
   private final SiteCatalogue catalogue;
@@ -163,6 +161,12 @@ public final class ClientCore {
     this.restores = new SiteRestore(setup, storage, ports.verifier(), audit);
     this.solvesHeads = trainer.solvesHeads();
     this.finished = storage.finishedModels(datasets, trainer);
+    this.masks =
+        ports
+            .masks()
+            .map(given ->
+                new SiteMasks(
+                    setup, datasets, given, storage.logs(), ports.clock(), this::reached));
     this.tasks =
         new ClientTasks(
             setup,
@@ -174,6 +178,7 @@ public final class ClientCore {
             this::reached,
             consent,
             new JobMeter(datasets, home, ports.clock()),
+            masks,
             SiteTrainers.precisionKeeper(trainer, home));
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
@@ -232,7 +237,7 @@ public final class ClientCore {
   /** Connects and goes on until {@link #ending} is complete. Once. */
   public void start() {
     execute(() -> {
-      tasks.masks.ifPresent(SiteMasks::sweep);
+      masks.ifPresent(SiteMasks::sweep);
       reconsiderFromNowOn();
       checkWaitsFromNowOn();
       connect();
@@ -260,7 +265,8 @@ public final class ClientCore {
 
   /** What the site does now; never completes once it has ended. */
   public CompletableFuture<ClientStatus> status() {
-    return CompletableFuture.supplyAsync(this::statusNow, this::execute);
+    return CompletableFuture.supplyAsync(
+        () -> tasks.status(Optional.ofNullable(link).map(each -> each.connection)), this::execute);
   }
 
   /**
@@ -330,49 +336,6 @@ public final class ClientCore {
     }
   }
 
-  private ClientStatus statusNow() {
-    Optional<WireConnection> connection = Optional.ofNullable(link).map(each -> each.connection);
-    Optional<ClientTask> task = tasks.current();
-    ClientTask.State state = task.map(each -> each.state).orElse(null);
-    boolean trains = task.isPresent() && task.get().id.kind() == TaskId.Kind.TRAIN;
-    long done = 0;
-    long total = 0;
-    ClientStatus.Doing doing;
-    if (state instanceof ClientTask.State.Working) {
-      doing = trains ? ClientStatus.Doing.TRAINING : ClientStatus.Doing.EVALUATING;
-      done = task.get().done;
-      total = task.get().total;
-      if (trains
-          && total > 0
-          && tasks.lastTerms().filter(terms -> JointSteps.areIn(terms.job())).isPresent()) {
-        // A status counts steps, and a joint step reports records.
-        done /= total;
-        total = 1;
-      }
-    } else if (connection.isEmpty()) {
-      doing = ClientStatus.Doing.CONNECTING;
-    } else if (task.flatMap(ClientTask::download).isPresent()) {
-      doing = ClientStatus.Doing.RECEIVING;
-      ChunkSet lacking = task.get().download().orElseThrow().lacking();
-      total = lacking.size();
-      done = total - lacking.cardinality();
-    } else {
-      boolean ready =
-          state instanceof ClientTask.State.UpdateReady
-              || state instanceof ClientTask.State.ReportReady;
-      doing = ready ? ClientStatus.Doing.SENDING : ClientStatus.Doing.WAITING;
-    }
-    return new ClientStatus(
-        setup.site().value(),
-        doing,
-        task.map(each -> each.stage.round()).orElse(0),
-        done,
-        total,
-        connection.map(WireConnection::bytesReceived).orElse(0L),
-        connection.map(WireConnection::bytesSent).orElse(0L),
-        task.map(each -> each.stage.exchange()).orElse(0));
-  }
-
   private void connect() {
     nextAttempt = null;
     if (ended) {
@@ -382,7 +345,7 @@ public final class ClientCore {
     Link attempt = new Link();
     link = attempt;
     attempt.dialing = ports.connector().dial(attempt);
-    var unused =
+    var _ =
         attempt.dialing.whenComplete((connection, failure) -> {
           if (failure != null) {
             execute(() -> failedToConnect(attempt, failure));
@@ -433,7 +396,7 @@ public final class ClientCore {
     if (ended || setup.sessionBounds().replyMillis() == Long.MAX_VALUE) {
       return;
     }
-    var unused =
+    var _ =
         ports
             .timer()
             .schedule(
@@ -446,7 +409,7 @@ public final class ClientCore {
 
   private void reconsiderFromNowOn() {
     if (!ended && consent.isAsked()) {
-      var unused =
+      var _ =
           ports.timer().schedule(SiteConsent.LOOK_MILLIS, () -> guarded(this::reconsiderFromNowOn));
       tasks.reconsider();
     }
@@ -470,7 +433,7 @@ public final class ClientCore {
     catalogue.lookAgain();
     endIfBudgetRefuses(); // an offer that waited for its base model is answered later
 
-    tasks.masks.ifPresent(SiteMasks::sweep);
+    masks.ifPresent(SiteMasks::sweep);
     endIfNothingIsOwed();
     if (link != null) {
       tasks.checkWaits();
@@ -491,7 +454,7 @@ public final class ClientCore {
         farewell.getMayResume());
     if (!farewell.getMayResume()) {
       tasks.jobEnded(farewell.getRunId(), over.message(), farewell.getCompleted());
-      tasks.masks.ifPresent(masks -> masks.ended(farewell.getRunId()));
+      masks.ifPresent(own -> own.ended(farewell.getRunId()));
       tasks.tidy(false);
     }
     if (farewell.hasModel()) {
@@ -666,15 +629,13 @@ public final class ClientCore {
           tasks.outcome(outcome, log.isPresent() && log.get().cameAsAsked(outcome));
         }
         case CHECK_REQUEST -> tasks.check(message.getCheckRequest());
-        case OPEN_REQUEST ->
-            tasks.masks.ifPresent(masks -> send(masks.asked(message.getOpenRequest())));
-        case SITE_KEYS -> tasks.masks.ifPresent(masks -> masks.received(message.getSiteKeys()));
+        case OPEN_REQUEST -> masks.ifPresent(own -> send(own.asked(message.getOpenRequest())));
+        case SITE_KEYS -> masks.ifPresent(own -> own.received(message.getSiteKeys()));
         case LOG_ENTRIES -> {
           log.ifPresent(each -> each.received(message.getLogEntries(), connection));
           tasks.logged(message.getLogEntries());
-          tasks
-              .masks
-              .flatMap(masks -> masks.logged(message.getLogEntries()))
+          masks
+              .flatMap(own -> own.logged(message.getLogEntries()))
               .ifPresent(ClientCore.this::send);
           tasks.tidy(false);
           finished.ifPresent(

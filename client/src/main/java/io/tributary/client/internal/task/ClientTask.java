@@ -4,19 +4,22 @@ import io.tributary.client.TaskExecutor;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
+import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.TaskOffer;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The task a client is at, from its offer to its outcome, over any number of connections. Changed
- * by {@link ClientTasks} only, on the agent's thread.
+ * by {@link ClientTasks} and its parts only, on the agent's thread.
  *
  * <pre>
  *   offered ──► Receiving ──► Working ──► UpdateReady ──► (receipt, or another outcome)
@@ -29,12 +32,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * An outcome or another task's offer ends it in any state, but for an update that may be committed
  * already: its outcome is awaited first. A restored update starts as UpdateReady.
  */
-public final class ClientTask {
+final class ClientTask {
   /** Least time between two reports of how far a task's work is. */
   static final long PROGRESS_MILLIS = 500;
 
   /** Where the task stands. */
-  public sealed interface State {
+  sealed interface State {
     /** The offer is being checked. */
     record Offered() implements State {}
 
@@ -68,17 +71,17 @@ public final class ClientTask {
   }
 
   final Digest job;
-  public TaskId id; // another one when late work goes on in a later round
-  public Stage stage;
+  TaskId id; // another one when late work goes on in a later round
+  Stage stage;
   Optional<ConversationFit> conversations = Optional.empty();
   private Digest model;
 
   /** The last round in which its update can count; 0 if only in its own. */
-  int lastRound;
+  private int lastRound;
 
   private final AtomicLong nextReportMillis = new AtomicLong(Long.MIN_VALUE);
 
-  public State state = new State.Offered();
+  State state = new State.Offered();
 
   /**
    * With it the site has declined its whole job. If it is offered again, the site has changed its
@@ -99,9 +102,9 @@ public final class ClientTask {
   int unanswered;
 
   /** Steps or predictions that are done, of so many. */
-  public long done;
+  long done;
 
-  public long total;
+  long total;
 
   /** A task that was just offered. */
   ClientTask(TaskId id, Digest job, Digest model) {
@@ -136,7 +139,7 @@ public final class ClientTask {
   }
 
   /** What it is receiving: its model, or before that its base model. */
-  public Optional<ModelDownload> download() {
+  Optional<ModelDownload> download() {
     return Optional.ofNullable(
         state instanceof State.Receiving model
             ? model.download()
@@ -153,6 +156,31 @@ public final class ClientTask {
     return now instanceof State.Receiving receives && key.equals(id)
         ? Optional.of(receives.download())
         : Optional.empty();
+  }
+
+  void closeDownload() {
+    try {
+      if (download().isPresent()) {
+        download().get().close();
+      }
+    } catch (IOException e) {
+      // Its chunks are verified again whenever it is opened, so nothing is lost by this.
+      ClientTasks.LOG.warn("task={} cannot close the model's file", id, e);
+    }
+  }
+
+  void admitted(JobSpec spec, Optional<ConversationFit> fit) {
+    conversations = fit;
+    if (id.kind() == TaskId.Kind.TRAIN && spec.algorithmUsed() instanceof FedBuff buffered) {
+      lastRound = Math.min(spec.rounds(), id.round() + buffered.maxStaleness());
+    }
+  }
+
+  /** Whether its late work can still count, now that another task is offered. */
+  boolean mayCountIn(TaskId offered, Digest offeredJob) {
+    return job.equals(offeredJob)
+        && id.runId().equals(offered.runId())
+        && offered.publishedRounds() < lastRound;
   }
 
   /** Whether its work is worth something in a later round. */

@@ -2,8 +2,9 @@ package io.tributary.client.internal.task;
 
 import io.netty.buffer.ByteBuf;
 import io.tributary.client.ClientPorts;
+import io.tributary.client.ClientStatus;
+import io.tributary.client.ClientStatus.Doing;
 import io.tributary.client.SessionBounds;
-import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteSetup;
 import io.tributary.client.TaskExecutor;
 import io.tributary.client.TaskExecutor.Ending;
@@ -11,31 +12,25 @@ import io.tributary.client.TaskExecutor.Ticket;
 import io.tributary.client.internal.consent.JobExaminer.Finding;
 import io.tributary.client.internal.consent.JobExaminer.Kind;
 import io.tributary.client.internal.consent.JobMeter;
-import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.SiteConsent;
 import io.tributary.client.internal.home.ModelDownload;
 import io.tributary.client.internal.home.Outbox;
-import io.tributary.client.internal.log.ReceiptStore;
 import io.tributary.client.internal.privacy.SiteMasks;
 import io.tributary.client.internal.storage.ClientStorage;
 import io.tributary.client.internal.task.ClientTask.State;
-import io.tributary.client.internal.terms.ReadyUpdate;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.internal.terms.UpdateTerms;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.common.algorithm.FedBuff;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
-import io.tributary.common.receipts.StatementException;
-import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
-import io.tributary.common.tensor.Layout;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.ChunkReadException;
 import io.tributary.common.wire.ChunkSet;
@@ -51,21 +46,15 @@ import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.LogEntries;
 import io.tributary.common.wire.v1.OutcomeCode;
 import io.tributary.common.wire.v1.RefusalCode;
-import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.UploadStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -100,6 +89,9 @@ import org.slf4j.event.Level;
  * <p>Every wait for the coordinator is bounded by {@link SessionBounds#replyMillis}: {@link
  * #checkWaits} hangs up when it passes, and the task goes on over the next connection.
  *
+ * <p>This class decides what happens next. {@link HeldTasks}, {@link TaskOffers}, {@link
+ * ModelDownloads}, {@link ResultUpload} and {@link UpdateReceipts} carry out its steps.
+ *
  * <p>Confined to the agent's thread, but for {@link #chunk}; what comes from the task executor is
  * handed over to it.
  */
@@ -107,9 +99,8 @@ public final class ClientTasks {
   /** Connections on which a newer offer waits in vain for the answer to an older update. */
   public static final int MAX_UNANSWERED = 3;
 
-  private static final int MAX_ASKED = 12;
-
-  private static final Logger LOG = LoggerFactory.getLogger(ClientTasks.class);
+  /** The parts log here too, so that a task's lines have one name in a site's log. */
+  static final Logger LOG = LoggerFactory.getLogger(ClientTasks.class);
 
   private final SiteSetup setup;
   private final ClientPorts ports;
@@ -118,17 +109,17 @@ public final class ClientTasks {
   private final JobMeter meter;
   private final Consumer<TaskOrder> beforeWork;
   private final ClientTraining training;
-  public final Optional<SiteMasks> masks;
   private final ClientStorage storage;
   private final Executor agentThread;
   private final CrashPoint crash;
-
-  private ClientTask current; // null without a task
-  private ClientTask late; // work that goes on without an open task; else null
-  private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
-  private UpdateTerms lastTerms;
+  private final HeldTasks held;
+  private final TaskOffers offers;
+  private final ModelDownloads downloads;
+  private final ResultUpload upload;
+  private final UpdateReceipts receipts;
   private final Reservations reservations;
-  private boolean missesReceipt; // of an update that the outbox has lost: one may come unasked
+  private final WaitingChecks checks;
+  private String refusalByBudget;
 
   /** A task that has ended, for the site's page. */
   public record Asked(Instant at, TaskId task, String outcome) {}
@@ -137,17 +128,7 @@ public final class ClientTasks {
   private WireConnection connection; // null while there is none
   private ClientTask told; // the task that it is about; null until one is offered on it, or sent
   private TaskOffer waitingOffer; // until an older update is answered for
-  private String awaited; // what is not here yet after the model, as a complaint; null for nothing
-  private long awaitedSinceMillis;
-  private long bytesSentAtLastCheck;
-  private CompletableFuture<Void> transfer; // of the update's chunks, while they go out
-  private final WaitingChecks checks;
   private boolean useful;
-  private String refusalByBudget;
-
-  // Read on the event loop, written on the agent's thread.
-  private volatile ClientTask receiving;
-  private volatile long lastChunkMillis;
 
   /**
    * Takes up the update that an earlier process left, if there is one.
@@ -165,6 +146,7 @@ public final class ClientTasks {
       CrashPoint crash,
       SiteConsent consent,
       JobMeter meter,
+      Optional<SiteMasks> masks,
       Consumer<TaskOrder> beforeWork) {
     this.beforeWork = beforeWork;
     this.meter = meter;
@@ -181,46 +163,72 @@ public final class ClientTasks {
             admission.datasets(),
             admission.gate(),
             admission.classes);
-    this.masks =
-        ports
-            .masks()
-            .map(given ->
-                new SiteMasks(
-                    setup, admission.datasets(), given, storage.logs(), ports.clock(), crash));
     this.storage = storage;
     this.reservations = new Reservations(storage.account(setup.site()), masks);
     this.checks =
         new WaitingChecks(admission, consent, ports.clock(), answer -> connection.send(answer));
     this.agentThread = agentThread;
     this.crash = crash;
-    this.current = storage.restore().map(ClientTask::restored).orElse(null);
-    this.missesReceipt = storage.lostAnUpdate();
+    this.held = new HeldTasks(storage, ports.clock());
+    this.offers = new TaskOffers(admission, consent, meter, masks, storage.isSimulated());
+    this.downloads = new ModelDownloads(storage, ports.clock());
+    this.upload = new ResultUpload(consent, ports.clock(), agentThread, crash);
+    this.receipts = new UpdateReceipts(setup.site(), storage, ports.verifier(), crash);
   }
 
-  /** The task at hand, if any. */
-  public Optional<ClientTask> current() {
-    return Optional.ofNullable(current);
+  /** What the site does now. The connection, if any, may be one that is being closed. */
+  public ClientStatus status(Optional<WireConnection> open) {
+    ClientTask task = held.current();
+    State state = task == null ? null : task.state;
+    long done = 0;
+    long total = 0;
+    Doing doing;
+    if (state instanceof State.Working) {
+      boolean trains = task.id.kind() == TaskId.Kind.TRAIN;
+      doing = trains ? Doing.TRAINING : Doing.EVALUATING;
+      done = task.done;
+      total = task.total;
+      if (trains
+          && total > 0
+          && lastTerms().filter(terms -> JointSteps.areIn(terms.job())).isPresent()) {
+        // A status counts steps, and a joint step reports records.
+        done /= total;
+        total = 1;
+      }
+    } else if (open.isEmpty()) {
+      doing = Doing.CONNECTING;
+    } else if (task != null && task.download().isPresent()) {
+      doing = Doing.RECEIVING;
+      ChunkSet lacking = task.download().get().lacking();
+      total = lacking.size();
+      done = total - lacking.cardinality();
+    } else {
+      boolean ready = state instanceof State.UpdateReady || state instanceof State.ReportReady;
+      doing = ready ? Doing.SENDING : Doing.WAITING;
+    }
+    return new ClientStatus(
+        setup.site().value(),
+        doing,
+        task == null ? 0 : task.stage.round(),
+        done,
+        total,
+        open.map(WireConnection::bytesReceived).orElse(0L),
+        open.map(WireConnection::bytesSent).orElse(0L),
+        task == null ? 0 : task.stage.exchange());
   }
 
   /** Whether the update at hand may be counted already, so that its receipt is awaited. */
   public boolean awaitsReceipt() {
-    return current != null && current.mayBeCommitted();
+    return held.current() != null && held.current().mayBeCommitted();
   }
 
   public List<Asked> asked() {
-    return List.copyOf(asked);
+    return held.asked();
   }
 
   /** Of the last task that was taken. */
   public Optional<UpdateTerms> lastTerms() {
-    return Optional.ofNullable(lastTerms);
-  }
-
-  private void remember(TaskId task, String outcome) {
-    asked.addFirst(new Asked(ports.clock().instant(), task, outcome));
-    if (asked.size() > MAX_ASKED) {
-      asked.removeLast();
-    }
+    return offers.lastTerms();
   }
 
   /** Why the site's budget has refused a whole job, if it has. */
@@ -230,6 +238,7 @@ public final class ClientTasks {
 
   /** See {@link ClientStorage#tidy}. */
   public void tidy(boolean counted) {
+    ClientTask current = held.current();
     storage.tidy(setup.site(), counted, current == null ? null : current.id.runId());
   }
 
@@ -239,8 +248,8 @@ public final class ClientTasks {
   public void connected(WireConnection opened) {
     connection = opened;
     useful = false;
-    if (current != null) {
-      tell(current);
+    if (held.current() != null) {
+      tell(held.current());
     }
   }
 
@@ -259,6 +268,7 @@ public final class ClientTasks {
       dropIfRefused();
     }
     if (connection != null) {
+      ClientTask current = held.current();
       consent.tell(
           current == null || current.state instanceof State.Refused ? null : current.id.runId(),
           connection::send);
@@ -287,6 +297,7 @@ public final class ClientTasks {
     if (consent.lookAgain()) {
       reconsider();
     }
+    ClientTask current = held.current();
     if (current != null && told == current && current.state instanceof State.Reading waits) {
       begin(current, waits.offer(), waits.model());
       answer(current, waits.model());
@@ -304,13 +315,13 @@ public final class ClientTasks {
 
   /** Ends the task at hand if its approval is gone. */
   private void dropIfRefused() {
-    if (late != null && !consent.approval(late.job).agrees()) {
-      dropLate("its job is not approved any more");
-    }
+    held.dropLateIf(
+        late -> !consent.approval(late.job).agrees(), "its job is not approved any more");
+    ClientTask current = held.current();
     if (current != null
         && !(current.state instanceof State.Refused)
         && !consent.approval(current.job).agrees()) {
-      drop(Level.WARN, "its job is not approved any more");
+      held.drop(current, Level.WARN, "its job is not approved any more");
       forget();
       if (connection != null) {
         consent.tell(null, connection::send);
@@ -342,9 +353,9 @@ public final class ClientTasks {
     if (connection == null || told == null) {
       return;
     }
-    long now = ports.clock().millis();
+    long boundMillis = setup.sessionBounds().replyMillis();
     if (told.state instanceof State.Receiving || told.state instanceof State.ReceivingBase) {
-      if (now - lastChunkMillis > setup.sessionBounds().replyMillis()) {
+      if (downloads.isOverdue(boundMillis)) {
         giveUp("no new chunk of the model");
       }
       return;
@@ -352,13 +363,7 @@ public final class ClientTasks {
     if (told.state instanceof State.Working working && working.ticket().isWaiting()) {
       progressed(told, 0, 0); // no fault of this task: another site of this process has the turn
     }
-    if (transfer != null && connection.bytesSent() != bytesSentAtLastCheck) {
-      bytesSentAtLastCheck = connection.bytesSent();
-      awaitedSinceMillis = now;
-    }
-    if (awaited != null && now - awaitedSinceMillis > setup.sessionBounds().replyMillis()) {
-      giveUp(awaited);
-    }
+    upload.overdue(connection, boundMillis).ifPresent(this::giveUp);
   }
 
   private void giveUp(String what) {
@@ -368,11 +373,6 @@ public final class ClientTasks {
       told.unanswered++;
     }
     hangUp(RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR, what + " for " + time);
-  }
-
-  private void await(String complaint) {
-    awaited = complaint;
-    awaitedSinceMillis = ports.clock().millis();
   }
 
   /** From here on the connection is about this task. */
@@ -385,17 +385,9 @@ public final class ClientTasks {
 
   /** Nothing more of the task is sent or received on this connection. */
   private void forget() {
-    receiving = null;
+    downloads.stop();
     told = null;
-    stopUpload();
-  }
-
-  private void stopUpload() {
-    awaited = null;
-    if (transfer != null) {
-      transfer.cancel(false);
-      transfer = null;
-    }
+    upload.stop();
   }
 
   /** Sends what a task has for the coordinator, unless it was sent on this connection. */
@@ -410,33 +402,16 @@ public final class ClientTasks {
       // Without waiting for an offer: the coordinator may have counted it, and will not offer
       // again.
       take(task);
-      if (awaited == null) {
-        ReadyUpdate update = ready.update();
-        connection.send(
-            ClientMessages.masked(
-                ClientMessages.uploadOffer(
-                    task.id, update.manifest(), update.weight(), allowed(update)),
-                siteKey(task),
-                update.context()));
-        await("no answer to the upload offer");
-        crash.reached(CrashMoment.UPLOAD_OFFERED);
+      if (!upload.hasBegun()) {
+        upload.offer(connection, task.id, ready.update(), () -> offers.siteKey(task.id));
       }
     } else if (told != task) {
       return; // offered on another connection: this one's offer is still to come
     } else if (task.state instanceof State.Refused refused) {
       connection.send(ClientMessages.refused(task.id, refused.reason()));
-    } else if (task.state instanceof State.ReportReady ready && awaited == null) {
-      connection.send(ready.report().message(task.id));
-      await("no outcome of the task");
+    } else if (task.state instanceof State.ReportReady ready && !upload.hasBegun()) {
+      upload.report(connection, task.id, ready.report());
     }
-  }
-
-  /** An earlier process may have left the update, under a policy that let more leave. */
-  private Map<String, Double> allowed(ReadyUpdate update) {
-    SitePolicy policy = consent.policies().of(update.job());
-    Map<String, Double> allowed = new LinkedHashMap<>(update.metrics());
-    allowed.keySet().removeIf(name -> !PolicyChecks.lets(policy, name));
-    return allowed;
   }
 
   /** Answers whether this site could take part in a job; the task at hand goes on. */
@@ -452,6 +427,7 @@ public final class ClientTasks {
     Manifest model = Manifest.fromProto(offer.getModel(), setup.limits());
     Digest job = Digest.sha256(offer.getJobJson().toByteArray());
     reconsider();
+    ClientTask current = held.current();
     boolean again =
         current != null
             && !current.declinedJob
@@ -465,97 +441,41 @@ public final class ClientTasks {
     if (again) {
       LOG.info("task={} offered again: it goes on from {}", id, current);
     } else {
-      if (current != null && !current.mayBeCommitted() && current.outlastsItsRound()) {
-        putAside();
-      } else if (current != null) {
-        if (!current.mayBeCommitted()) {
-          takeBack();
-        }
-        drop(
-            Level.INFO,
-            current.mayBeCommitted()
-                ? "the coordinator never says what became of it, and offers " + id
-                : "the coordinator has moved on, and offers " + id);
+      if (current != null) {
+        makeWay(current, id);
       }
       reconsider();
-      if (late != null
-          && (!late.job.equals(job)
-              || !late.id.runId().equals(id.runId())
-              || id.publishedRounds() >= late.lastRound)) {
-        dropLate("it cannot count any more");
-      }
+      held.dropLateIf(late -> !late.mayCountIn(id, job), "it cannot count any more");
       if (consent.isAwayFor(id.runId())) {
         forget();
         return;
       }
-      if (late == null) {
-        current = new ClientTask(id, job, model.digest());
+      current = held.open(id, job, model.digest());
+      if (current.state instanceof State.Offered) {
         begin(current, offer, model);
-      } else if (id.kind() == TaskId.Kind.TRAIN) {
-        LOG.info("task={} goes on as {}", late.id, id);
-        current = late;
-        late = null;
-        current.goOnAs(id, model.digest());
-        renameUpdate();
-      } else {
-        current = new ClientTask(id, job, model.digest());
-        current.state =
-            new State.Refused("this site's update from an earlier model is still to come");
       }
     }
     take(current);
     answer(current, model);
   }
 
-  private void putAside() {
-    LOG.info("task={} is late: it goes on, for a later round", current.id);
-    late = current;
-    current = null;
-    forget();
-  }
-
-  private void dropLate(String reason) {
-    ClientTask atHand = current;
-    current = late;
-    late = null;
-    drop(Level.INFO, reason);
-    current = atHand;
-  }
-
-  /**
-   * The outbox names the task at hand before its update is offered: a later process asks for that
-   * receipt.
-   */
-  private void renameUpdate() {
-    if (current.state instanceof State.UpdateReady ready
-        && !ready.update().task().equals(current.id)) {
-      try {
-        current.state = new State.UpdateReady(storage.rename(ready.update(), current.id));
-      } catch (IOException e) {
-        LOG.error("task={} cannot keep its update", current.id, e);
-        erase(ready.update());
-        refuse(current, "this site cannot keep its update");
-      }
-    }
-  }
-
-  /**
-   * What the encoding leaves over takes back the update at hand, which is sound and will not count.
-   */
-  private void takeBack() {
-    try {
-      if (current.state instanceof State.UpdateReady) {
-        storage.takeBack(current.id);
-      }
-    } catch (IOException e) {
-      LOG.warn("task={} its update is not added to the next one: {}", current.id, e.toString());
+  private void makeWay(ClientTask current, TaskId next) {
+    if (current.mayBeCommitted()) {
+      held.drop(
+          current, Level.INFO, "the coordinator never says what became of it, and offers " + next);
+    } else if (current.outlastsItsRound()) {
+      held.putAside(current);
+      forget();
+    } else {
+      held.takeBack(current);
+      held.drop(current, Level.INFO, "the coordinator has moved on, and offers " + next);
     }
   }
 
   private void answer(ClientTask task, Manifest model) {
     if (task.state instanceof State.Reading waits) {
       if (task.declinedJob) { // the coordinator repeats its offer when this site is ready
-        drop(Level.INFO, "this site is still reading its data");
+        held.drop(task, Level.INFO, "this site is still reading its data");
         forget();
       } else if (waits.prepares()) {
         connection.send(ClientMessages.progress(task.id, 0, 0));
@@ -563,74 +483,38 @@ public final class ClientTasks {
       return;
     }
     if (task.state instanceof State.ReceivingBase) {
-      lastChunkMillis = ports.clock().millis();
+      downloads.waitAnew();
       connection.send(ClientMessages.baseRequest(task.id, null));
       return;
     }
     if (!(task.state instanceof State.Refused)) {
       ChunkSet lacking = ChunkSet.none(model.chunkCount());
       if (task.state instanceof State.Receiving receives) {
-        lastChunkMillis = ports.clock().millis(); // the wait starts anew, on this connection
-        receiving = task;
+        downloads.receiveFor(task);
         lacking = receives.download().lacking();
       }
-      var accepted =
-          ClientMessages.masked(ClientMessages.accepted(task.id, lacking), siteKey(task), null)
-              .toBuilder();
-      task.conversations.ifPresent(
-          accepted.getTaskAnswerBuilder().getAcceptedBuilder()::setConversations);
-      connection.send(accepted.build());
+      connection.send(offers.acceptance(task, lacking));
     }
     tell(task);
   }
 
-  private Optional<SignedStatement> siteKey(ClientTask task) {
-    return masks.flatMap(own -> own.statement(task.id.runId()));
-  }
-
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
     task.stage = Stage.of(offer);
-    Optional<String> objection = consent.objection(offer.getJobJson().toByteArray());
+    byte[] job = offer.getJobJson().toByteArray();
+    Optional<String> objection = consent.objection(job);
     if (objection.isPresent()) {
-      refuse(task, objection.get());
+      held.refuse(task, objection.get());
       return;
     }
     try {
-      Optional<BaseModel> base = admission.lackingBase(offer.getJobJson().toByteArray());
+      Optional<BaseModel> base = admission.lackingBase(job);
       if (base.isPresent()) {
         task.state = new State.ReceivingBase(offer, base.get(), null);
         return;
       }
-      TaskOrder order =
-          admission.admit(
-              task.id,
-              offer.getJobJson().toByteArray(),
-              model,
-              Integer.toUnsignedLong(offer.getUpdatesHeld()));
-      task.conversations = admission.conversations(order);
-      if (order.terms().job().masksUpdates() && (masks.isPresent() || !storage.isSimulated())) {
-        order =
-            masks
-                .orElseThrow(() -> new TaskRefusedException("this client cannot mask"))
-                .admit(order, offer);
-      }
-      lastTerms = order.terms();
-      consent.policies().keep(order.jobDigest(), lastTerms.job());
-      meter.admitted(order, offer.getJobJson());
-      if (task.id.kind() == TaskId.Kind.TRAIN
-          && lastTerms.job().algorithmUsed() instanceof FedBuff buffered) {
-        task.lastRound =
-            Math.min(lastTerms.job().rounds(), task.id.round() + buffered.maxStaleness());
-      }
-      order = order.at(task.stage);
-      Layout layout = order.terms().job().updateLayout();
-      boolean partlyFrozen =
-          layout.trainableCount() < layout.parameterCount()
-              || lastTerms.job().analysis() != null
-              || order.stage().isExchange();
+      TaskOrder order = offers.admit(task, offer, model);
       ModelDownload download =
-          storage.receive(
-              model, partlyFrozen, () -> agentThread.execute(() -> modelReceived(task)));
+          downloads.openModel(order, model, () -> agentThread.execute(() -> modelReceived(task)));
       task.state = new State.Receiving(order, download);
       LOG.info("task={} accepted: model {}, lacks {}", task.id, model, download.lacking());
       if (download.complete()) {
@@ -644,10 +528,9 @@ public final class ClientTasks {
       if (Outlook.READING.isThatOf(e)) {
         task.state = new State.Reading(offer, model, false);
       } else {
-        refuse(task, e.getMessage());
+        held.refuse(task, e.getMessage());
       }
-      answerJob(
-          task, () -> admission.afterRefusal(task.id.runId(), offer.getJobJson().toByteArray(), e));
+      answerJob(task, () -> admission.afterRefusal(task.id.runId(), job, e));
       if (DataChecks.isByBudget(e)) {
         refusalByBudget = e.getMessage();
       }
@@ -660,36 +543,31 @@ public final class ClientTasks {
   public void baseOffered(BaseOffer offer) {
     ClientTask task = told;
     if (task == null
-        || task != current
+        || task != held.current()
         || !task.id.equals(TaskId.fromProto(offer.getKey()))
         || !(task.state instanceof State.ReceivingBase lacks)) {
       return;
     }
-    task.download().ifPresent(earlier -> closeQuietly(task, earlier));
+    task.closeDownload();
     if (offer.getManifest().getTotalBytes() != lacks.base().bytes()) {
-      refuse(
+      held.refuse(
           task,
           "the coordinator's file of the base model is missing or damaged: its log says what to do");
       tell(task);
       return;
     }
     try {
+      Manifest file = Manifest.fromProto(offer.getManifest(), setup.limits().forBases());
       ModelDownload download =
-          storage
-              .bases()
-              .orElseThrow()
-              .receive(
-                  lacks.base(),
-                  Manifest.fromProto(offer.getManifest(), setup.limits().forBases()),
-                  () -> agentThread.execute(() -> baseReceived(task)));
+          downloads.openBase(
+              lacks.base(), file, () -> agentThread.execute(() -> baseReceived(task)));
       task.state = new State.ReceivingBase(lacks.offer(), lacks.base(), download);
       LOG.info(
           "task={} receives the base model {}: lacks {}",
           task.id,
           lacks.base(),
           download.lacking());
-      lastChunkMillis = ports.clock().millis();
-      receiving = task;
+      downloads.receiveFor(task);
       if (download.complete()) {
         baseReceived(task);
       } else {
@@ -702,20 +580,20 @@ public final class ClientTasks {
   }
 
   private void baseReceived(ClientTask task) {
-    if (task != current
+    if (task != held.current()
         || !(task.state instanceof State.ReceivingBase lacks)
         || lacks.download() == null
         || !lacks.download().complete()) {
       return;
     }
     useful = true;
-    closeQuietly(task, lacks.download());
+    task.closeDownload();
     Manifest model = Manifest.fromProto(lacks.offer().getModel(), setup.limits());
     try {
-      storage.bases().orElseThrow().keep(lacks.base());
+      downloads.keepBase(lacks.base());
       begin(task, lacks.offer(), model);
     } catch (TaskRefusedException e) {
-      refuse(task, e.getMessage());
+      held.refuse(task, e.getMessage());
     } catch (IOException e) {
       cannotStore(task, e);
     }
@@ -730,31 +608,20 @@ public final class ClientTasks {
    * @throws ProtocolException if it is not one of the model
    */
   public void chunk(TaskId id, int index, ByteBuf data) {
-    ClientTask into = receiving;
-    Optional<ModelDownload> download = into == null ? Optional.empty() : into.download(id);
-    if (download.isEmpty()) {
-      return; // of a task that was taken back while its chunks were under way
-    }
-    try {
-      if (download.get().accept(index, data)) {
-        lastChunkMillis = ports.clock().millis();
-      }
-    } catch (IOException e) {
-      agentThread.execute(() -> modelFailed(into, e));
-    }
+    downloads.chunk(id, index, data, (task, e) -> agentThread.execute(() -> modelFailed(task, e)));
   }
 
   private void modelReceived(ClientTask task) {
     useful = true;
-    if (task == current && task.state instanceof State.Receiving receives) {
+    if (task == held.current() && task.state instanceof State.Receiving receives) {
       startWork(task, receives.order(), receives.download());
       tell(task);
     }
   }
 
   private void modelFailed(ClientTask task, IOException cause) {
-    if (task == current && task.download().isPresent()) {
-      closeQuietly(task, task.download().get());
+    if (task == held.current() && task.download().isPresent()) {
+      task.closeDownload();
       cannotStore(task, cause);
       tell(task);
     }
@@ -766,13 +633,13 @@ public final class ClientTasks {
         task.id,
         OneLine.of(cause),
         TaskRunner.MEND_DISK);
-    refuse(task, "this site cannot store the model");
+    held.refuse(task, "this site cannot store the model");
   }
 
   // ---- its work ----
 
   private void startWork(ClientTask task, TaskOrder order, ModelDownload model) {
-    closeQuietly(task, model);
+    task.closeDownload();
     crash.reached(CrashMoment.MODEL_RECEIVED);
     TaskExecutor.Work<State> work =
         control -> {
@@ -826,8 +693,8 @@ public final class ClientTasks {
 
   /** As after a start with a damaged file: the next connection brings the offer again. */
   private void damaged(ClientTask task, String what, Outbox.ChangedException damage) {
-    if (task == current) {
-      drop(Level.WARN, damage.getMessage());
+    if (task == held.current()) {
+      held.drop(task, Level.WARN, damage.getMessage());
       hangUp(
           RefusalCode.REFUSAL_CODE_SHUTTING_DOWN,
           "the " + what + " was damaged on this site's disk");
@@ -835,7 +702,7 @@ public final class ClientTasks {
   }
 
   private void progressed(ClientTask task, long done, long total) {
-    if (task == current && task.state instanceof State.Working) {
+    if (task == held.current() && task.state instanceof State.Working) {
       task.done = done;
       task.total = total;
       if (connection != null && told == task) {
@@ -845,39 +712,9 @@ public final class ClientTasks {
   }
 
   private void worked(ClientTask task, Ending<State> ending) {
-    State result = ending instanceof Ending.Finished<State> finished ? finished.result() : null;
-    ReadyUpdate update = result instanceof State.UpdateReady ready ? ready.update() : null;
-    if (task == late) {
-      if (update == null) {
-        dropLate("it gave no update");
-      } else {
-        task.state = result;
-      }
-      return;
+    if (held.worked(task, ending)) {
+      tell(task);
     }
-    if (update != null && current == null && !task.unwanted) {
-      current = task; // let go of, but done before it noticed: it need not be done again
-    }
-    if (task != current) {
-      LOG.info("task={} stopped", task.id);
-      if (update != null) {
-        erase(update);
-      }
-      return;
-    }
-    if (update != null) {
-      LOG.info(
-          "task={} trained: update {}, weight {}", task.id, update.manifest(), update.weight());
-    }
-    if (result != null) {
-      task.state = result;
-      renameUpdate();
-    } else if (ending instanceof Ending.Refused<State> refused) {
-      refuse(task, refused.reason());
-    } else {
-      refuse(task, "this site stopped the task");
-    }
-    tell(task);
   }
 
   // ---- its update ----
@@ -892,38 +729,24 @@ public final class ClientTasks {
     ClientTask uploading = told;
     if (uploading == null
         || !uploading.id.equals(id)
-        || awaited == null
-        || transfer != null
+        || !upload.takesStatus()
         || !(uploading.state instanceof State.UpdateReady ready)) {
       LOG.warn("task={} upload status ignored: it was not asked for", id);
       return;
     }
-    ReadyUpdate update = ready.update();
-    ChunkSet lacking = ClientMessages.lackingOf(update.manifest(), status);
-    LOG.info("task={} uploading {}", id, lacking);
-    await("no chunk of the update went out");
-    bytesSentAtLastCheck = connection.bytesSent();
-    CompletableFuture<Void> sending = connection.sendChunks(id, update.bytes(), lacking);
-    transfer = sending;
-    var unused =
-        sending.whenComplete(
-            (nothing, failure) -> agentThread.execute(() -> sent(uploading, sending, failure)));
+    upload.sendChunks(connection, id, ready.update(), status, failure -> sent(uploading, failure));
   }
 
-  private void sent(ClientTask task, CompletableFuture<Void> sending, Throwable failure) {
-    if (transfer != sending) {
-      return; // cancelled
-    }
-    transfer = null;
+  private void sent(ClientTask task, Throwable failure) {
     if (failure != null && failure.getCause() instanceof Outbox.ChangedException damage) {
       damaged(task, "update", damage);
     } else if (failure instanceof ChunkReadException) {
       // Over another connection it would fail alike: there is nothing to send.
       LOG.error("task={} cannot read its update", task.id, failure);
-      stopUpload();
-      if (task == current && task.state instanceof State.UpdateReady ready) {
-        erase(ready.update());
-        refuse(task, "this site cannot read its update");
+      upload.stop();
+      if (task == held.current() && task.state instanceof State.UpdateReady ready) {
+        held.erase(ready.update());
+        held.refuse(task, "this site cannot read its update");
         tell(task);
       }
     } else if (failure != null) {
@@ -931,10 +754,8 @@ public final class ClientTasks {
       LOG.debug("task={} upload stopped", task.id, failure);
       hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "the upload stopped; it resumes");
     } else {
-      crash.reached(CrashMoment.UPLOAD_SENT);
       task.commitSent = true;
-      connection.send(ClientMessages.uploadCommit(task.id));
-      await("no outcome of the task");
+      upload.commit(connection, task.id);
     }
   }
 
@@ -950,22 +771,20 @@ public final class ClientTasks {
     if (waitingOffer != null && TaskId.fromProto(waitingOffer.getKey()).equals(id)) {
       waitingOffer = null; // taken back before it was looked at
     }
+    ClientTask current = held.current();
     if (current == null || !current.id.equals(id)) {
-      if ((askedFor || missesReceipt) && outcome.hasReceipt()) {
-        keepMissedReceipt(id, outcome.getReceipt());
-      } else {
-        LOG.info("task={} outcome {} ignored: it is not at hand", id, outcome.getCode());
-      }
+      receipts.keepIfMissed(id, outcome, askedFor);
       return;
     }
     switch (outcome.getCode()) {
       case OUTCOME_CODE_ACCEPTED -> {
-        if (!accepted(outcome)) {
+        if (!accepted(current, outcome)) {
           return;
         }
         useful = true;
       }
-      case OUTCOME_CODE_REFUSED, OUTCOME_CODE_LATE, OUTCOME_CODE_WITHDRAWN -> uncounted(outcome);
+      case OUTCOME_CODE_REFUSED, OUTCOME_CODE_LATE, OUTCOME_CODE_WITHDRAWN ->
+          uncounted(current, outcome);
       case OUTCOME_CODE_UNSPECIFIED, UNRECOGNIZED ->
           throw new ProtocolException("outcome code of task " + id + " is unknown");
     }
@@ -977,29 +796,17 @@ public final class ClientTasks {
     }
   }
 
-  /** The update is gone, so only signature, site and task can be checked. */
-  private void keepMissedReceipt(TaskId id, SignedStatement statement) {
-    try {
-      Receipt receipt = ports.verifier().receipt(statement);
-      if (!receipt.site().equals(setup.site()) || !receipt.task().equals(id)) {
-        throw new StatementException("it is of another site or task");
-      }
-      missesReceipt &= storage.keepReceipt(statement, id) == ReceiptStore.Kept.KNOWN;
-      LOG.info("task={} its receipt is kept, though its update has left the outbox", id);
-    } catch (StatementException | IOException e) {
-      LOG.error("task={} its receipt is not kept: {}", id, OneLine.of(e));
-    }
-  }
-
-  private void uncounted(TaskOutcome outcome) {
+  private void uncounted(ClientTask current, TaskOutcome outcome) {
     if (outcome.getCode() == OutcomeCode.OUTCOME_CODE_LATE && current.outlastsItsRound()) {
-      putAside();
+      held.putAside(current);
+      forget();
       return;
     }
     if (outcome.getCode() != OutcomeCode.OUTCOME_CODE_REFUSED) {
-      takeBack();
+      held.takeBack(current);
     }
-    drop(
+    held.drop(
+        current,
         Level.WARN,
         outcome.getCode().name().replace("OUTCOME_CODE_", "").toLowerCase(Locale.ROOT)
             + " ("
@@ -1013,52 +820,24 @@ public final class ClientTasks {
    *
    * @return whether the task is at its end: an update is not before its receipt is kept
    */
-  private boolean accepted(TaskOutcome outcome) {
-    TaskId id = current.id;
+  private boolean accepted(ClientTask current, TaskOutcome outcome) {
     if (!(current.state instanceof State.UpdateReady ready)) {
-      drop(Level.INFO, "accepted by the coordinator");
+      held.drop(current, Level.INFO, "accepted by the coordinator");
       return true;
     }
-    crash.reached(CrashMoment.RECEIPT_RECEIVED);
-    try {
-      if (!outcome.hasReceipt()) {
-        throw new StatementException("no receipt came with it");
-      }
-      Receipt receipt =
-          ReceiptStore.check(outcome.getReceipt(), ready.update(), setup.site(), ports.verifier());
-      if (storage.keepReceipt(outcome.getReceipt(), id) == ReceiptStore.Kept.CONFLICT) {
-        LOG.error(
-            "task={} THE COORDINATOR HAS SIGNED TWO RECEIPTS for this round: both are kept; see"
-                + " 'tributary client receipts verify'",
-            id);
-      }
-      crash.reached(CrashMoment.RECEIPT_STORED);
-      drop(Level.INFO, "accepted, its receipt is kept, weight " + receipt.weight());
+    Optional<Receipt> kept = receipts.keep(current.id, outcome, ready.update(), this::hangUp);
+    if (kept.isPresent()) {
+      held.drop(
+          current, Level.INFO, "accepted, its receipt is kept, weight " + kept.get().weight());
       crash.reached(CrashMoment.OUTBOX_ERASED);
-      return true;
-    } catch (StatementException e) {
-      LOG.error(
-          "task={} THE RECEIPT IS NOT VALID: {}. The update stays in the outbox; ask whoever runs"
-              + " the coordinator",
-          id,
-          e.getMessage());
-      hangUp(
-          RefusalCode.REFUSAL_CODE_PROTOCOL_ERROR,
-          "the receipt of task " + id + " is not valid: " + e.getMessage());
-    } catch (IOException e) {
-      LOG.error(
-          "task={} cannot keep its receipt ({}): make room, check permissions", id, OneLine.of(e));
-      hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "this site cannot keep the receipt now");
     }
-    return false;
+    return kept.isPresent();
   }
 
   /** A job is over: its task goes, unless the update may have been counted. */
   public void jobEnded(String run, String reason, boolean completed) {
     training.analyses.ended(run);
-    if (late != null && late.id.runId().equals(run)) {
-      dropLate(reason);
-    }
+    held.dropLateIf(late -> late.id.runId().equals(run), reason);
     try {
       if (!completed) {
         storage.forget(run);
@@ -1071,79 +850,20 @@ public final class ClientTasks {
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
       waitingOffer = null;
     }
+    ClientTask current = held.current();
     if (current == null || !current.id.runId().equals(run)) {
       return;
     }
     if (current.mayBeCommitted()) {
       LOG.info("task={} its job is over; its update waits for its receipt", current.id);
     } else {
-      drop(Level.INFO, reason);
+      held.drop(current, Level.INFO, reason);
       forget();
-    }
-  }
-
-  private void refuse(ClientTask task, String reason) {
-    LOG.warn("task={} refused: {}", task.id, OneLine.of(reason)); // may quote the job
-    task.state = new State.Refused(reason);
-    remember(task.id, "refused here: " + OneLine.of(reason));
-  }
-
-  /** Ends the task at hand, whatever its state: cancels its work and erases its update. */
-  private void drop(Level level, String reason) {
-    ClientTask dropped = current;
-    dropped.unwanted = true;
-    releaseCurrent();
-    current = null;
-    State last = dropped.state;
-    if (!(last instanceof State.Refused)) {
-      remember(dropped.id, reason);
-    }
-    // The task may have grown old in memory, and would keep its update there though nothing asks
-    // for it: a simulation of many clients needed half as much memory again.
-    dropped.state = new State.Over();
-    if (last instanceof State.UpdateReady ready) {
-      Logs.at(LOG, level, "task={} update leaves the outbox: {}", dropped.id, reason);
-      erase(ready.update());
-    } else {
-      Logs.at(LOG, level, "task={} ended: {}", dropped.id, reason);
     }
   }
 
   /** Gives up what is being done. What is done stays: an update is kept. */
   public void release() {
-    if (late != null && late.state instanceof State.Working) {
-      dropLate("this client lets go of its work");
-    }
-    releaseCurrent();
-  }
-
-  private void releaseCurrent() {
-    if (current == null || current.state instanceof State.UpdateReady) {
-      return;
-    }
-    ClientTask released = current;
-    current = null;
-    released.download().ifPresent(download -> closeQuietly(released, download));
-    if (released.state instanceof State.Working working) {
-      working.ticket().cancel();
-    }
-  }
-
-  private static void closeQuietly(ClientTask task, ModelDownload download) {
-    try {
-      download.close();
-    } catch (IOException e) {
-      // Its chunks are verified again whenever it is opened, so nothing is lost by this.
-      LOG.warn("task={} cannot close the model's file", task.id, e);
-    }
-  }
-
-  private void erase(ReadyUpdate update) {
-    try {
-      storage.erase(update);
-    } catch (IOException e) {
-      // It is found again at the next start, and the coordinator is asked what became of it.
-      LOG.error("task={} cannot empty the outbox", update.task(), e);
-    }
+    held.release();
   }
 }
