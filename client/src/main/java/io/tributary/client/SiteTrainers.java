@@ -211,7 +211,7 @@ public final class SiteTrainers implements LocalTrainer {
 
   @Override
   public void reload(JobSpec job) {
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return; // it reads the table itself
     }
     DatasetTrainers dataset = datasetOf(job);
@@ -241,7 +241,7 @@ public final class SiteTrainers implements LocalTrainer {
 
   @Override
   public void equip(JobSpec job, Path directory) throws IOException {
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       trainer(job).equip(job, directory);
     }
   }

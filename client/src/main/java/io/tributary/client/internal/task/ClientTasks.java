@@ -25,8 +25,8 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.Stage;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.receipts.Receipt;
 import io.tributary.common.store.CrashMoment;
@@ -162,7 +162,7 @@ public final class ClientTasks {
             crash,
             admission.datasets(),
             admission.gate(),
-            admission.classes);
+            admission.classes());
     this.storage = storage;
     this.reservations = new Reservations(storage.account(setup.site()), masks);
     this.checks =
@@ -190,7 +190,7 @@ public final class ClientTasks {
       total = task.total;
       if (trains
           && total > 0
-          && lastTerms().filter(terms -> JointSteps.areIn(terms.job())).isPresent()) {
+          && lastTerms().filter(terms -> terms.job().method() == Method.JOINT_STEPS).isPresent()) {
         // A status counts steps, and a joint step reports records.
         done /= total;
         total = 1;
@@ -836,7 +836,7 @@ public final class ClientTasks {
 
   /** A job is over: its task goes, unless the update may have been counted. */
   public void jobEnded(String run, String reason, boolean completed) {
-    training.analyses.ended(run);
+    training.closeAnalysis(run);
     held.dropLateIf(late -> late.id.runId().equals(run), reason);
     try {
       if (!completed) {

@@ -78,7 +78,7 @@ public final class ClientTraining {
   private final CrashPoint crash;
   private final SiteDatasets datasets;
   private final NoisyAnswers noisy;
-  final OpenAnalyses analyses;
+  private final OpenAnalyses analyses;
   private final SiteClasses classes;
   private final MaskedRepeats repeats;
   private final ReleaseGate gate;
@@ -244,6 +244,10 @@ public final class ClientTraining {
     return trainer.drawsFreshNoise(order.terms().job())
         ? storage.results(order.id().runId())
         : Optional.empty();
+  }
+
+  void closeAnalysis(String run) {
+    analyses.ended(run);
   }
 
   /** No task of this run will be repeated. */
@@ -416,7 +420,7 @@ public final class ClientTraining {
     JobSpec job = terms.job();
     gate.admitSolving(order, datasets.policyFor(job));
     float[] weights = weights(model);
-    if (job.sentVectorBytes() > 0) {
+    if (job.sizes().sentVectorBytes() > 0) {
       weights = Arrays.copyOf(weights, job.modelConfig().layout().parameterCount());
     }
     if (job.hasOwnModels()) {

@@ -33,7 +33,7 @@ final class ModelDownloads {
     Layout layout = order.terms().job().updateLayout();
     boolean partlyFrozen =
         layout.trainableCount() < layout.parameterCount()
-            || order.terms().job().analysis() != null
+            || order.terms().job().method().isAnalysis()
             || order.stage().isExchange();
     return storage.receive(model, partlyFrozen, whole);
   }

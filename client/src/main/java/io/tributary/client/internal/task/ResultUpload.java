@@ -74,6 +74,7 @@ final class ResultUpload {
   }
 
   /** Unless it is stopped, {@code whenSent} gets the failure or null, on the agent's thread. */
+  @SuppressWarnings("ReferenceEquality") // a stopped transfer still completes
   void sendChunks(
       WireConnection connection,
       TaskId id,
@@ -89,7 +90,7 @@ final class ResultUpload {
     var _ =
         sending.whenComplete((_, failure) ->
             agentThread.execute(() -> {
-              if (sending.equals(transfer)) {
+              if (transfer == sending) {
                 transfer = null;
                 whenSent.accept(failure);
               }

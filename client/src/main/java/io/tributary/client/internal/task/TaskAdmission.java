@@ -73,7 +73,7 @@ public final class TaskAdmission implements JobExaminer {
   private final Function<JobSpec, Optional<SiteData>> data;
   private final Map<String, Long> examinedMillis = RecentKeys.map(); // first, by run
 
-  final SiteClasses classes;
+  private final SiteClasses classes;
   private final ClientStorage storage;
   private final ReleaseGate gate;
   private final SpendAccount account;
@@ -106,6 +106,10 @@ public final class TaskAdmission implements JobExaminer {
 
   SiteDatasets datasets() {
     return datasets;
+  }
+
+  SiteClasses classes() {
+    return classes;
   }
 
   ReleaseGate gate() {
@@ -241,7 +245,8 @@ public final class TaskAdmission implements JobExaminer {
     objection(job).ifPresent(TaskAdmission::refuseFor);
     requireRoom(job);
     long expected =
-        PolicyChecks.modelBytes(job) + (id.round() > (trains ? 1 : 0) ? job.sentVectorBytes() : 0);
+        PolicyChecks.modelBytes(job)
+            + (id.round() > (trains ? 1 : 0) ? job.sizes().sentVectorBytes() : 0);
     // An older model that is evaluated again comes without the algorithm's vector.
     if (model.totalBytes() != expected
         && (trains || model.totalBytes() != PolicyChecks.modelBytes(job))) {
@@ -252,7 +257,7 @@ public final class TaskAdmission implements JobExaminer {
     if (!storage.isSimulated() && !Digest.sha256(jobJson).equals(begun.get(run))) {
       fresh.reload(job);
     }
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return new UpdateTerms(job, SiteAnalysis.PLAN, setup.limits());
     }
     if (account.governs(job)) {
@@ -367,7 +372,7 @@ public final class TaskAdmission implements JobExaminer {
     if (!SiteDatasets.asks(job, setup.site())) {
       return new Finding(Kind.NOT_ASKED, objection(job).orElseThrow());
     }
-    boolean keepsRows = job.analysis() == null ? begun.containsKey(run) : gate.hasAnalysis(run);
+    boolean keepsRows = job.method().isAnalysis() ? gate.hasAnalysis(run) : begun.containsKey(run);
     if (keepsRows && objection(job).isEmpty()) {
       return Finding.FITS;
     }
