@@ -12,6 +12,7 @@ import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
 import io.tributary.common.wire.v1.RefusalCode;
 import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.sites.ConnectedSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.Hold;
@@ -281,6 +282,13 @@ final class ActiveJob implements SiteGateway {
             parked
                 ? Optional.of("waits for an older job, whose sites are back")
                 : Optional.empty());
+  }
+
+  /** Returns the kind of its {@link #cause}, if that is a wait. */
+  Optional<JobView.Wait> waitKind() {
+    return cause()
+        .filter(_ -> !starting && !wait.isHopeless())
+        .map(_ -> wait.isOptional() ? JobView.Wait.OPTIONAL : JobView.Wait.NEEDED);
   }
 
   /** As it was when it was taken up. */

@@ -170,7 +170,8 @@ final class JobStatuses {
         missing.isEmpty() ? null : missing,
         job.siteWait().cause().isPresent() ? true : null,
         waits ? true : null,
-        view.study());
+        view.study(),
+        job.waitKind().orElse(null));
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */

@@ -350,6 +350,16 @@ final class SiteWait {
         : Optional.empty();
   }
 
+  /** Whether {@link #cause} says that too few sites can ever take part. */
+  boolean isHopeless() {
+    return lacksSites && attendance.outlook() == Outlook.FAILS;
+  }
+
+  /** Whether the job has its quorum, and is held for further sites. */
+  boolean isOptional() {
+    return !lacksSites && heldFor.isPresent();
+  }
+
   /** How long the job still waits, if that wait has an end. */
   Optional<JobStatus.Waiting> waiting() {
     return ownWait.millisLeft().stream()
