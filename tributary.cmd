@@ -8,9 +8,9 @@ if defined JAVA_HOME set "jdk=%JAVA_HOME%\bin\"
 "%jdk%java.exe" -XX:TieredStopAtLevel=1 "%root%cli\src\main\assembly\UpToDate.java" "%root%." 2>nul
 if not errorlevel 1 goto run
 
-"%jdk%javac.exe" --release 17 -version >nul 2>&1
+"%jdk%javac.exe" --release 25 -version >nul 2>&1
 if errorlevel 1 (
-  echo tributary: building needs a JDK: install JDK 17 or later, or set JAVA_HOME 1>&2
+  echo tributary: building needs a JDK: install JDK 25 or later, or set JAVA_HOME 1>&2
   exit /b 1
 )
 set "maven=%root%mvnw.cmd"

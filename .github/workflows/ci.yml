@@ -38,7 +38,7 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends \
-            bzip2 ca-certificates curl git maven npm openjdk-17-jdk procps python3 unzip
+            bzip2 ca-certificates curl git libc6-dev procps unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4.2.2
         with:
@@ -46,5 +46,9 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2.0.5
         with:
-          init-shell: none
-      - run: .ci/run --all ${{ matrix.part }}
+          environment-name: ci
+          create-args: openjdk=25 python=3.14 nodejs=26 gxx=16
+      - run: |
+          ./mvnw --version
+          PATH=$(echo ~/.m2/wrapper/dists/*/*/bin):$PATH .ci/run --all ${{ matrix.part }}
+        shell: bash -el {0}

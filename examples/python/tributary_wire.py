@@ -1,4 +1,4 @@
-"""The wire between a site and the coordinator, in plain Python 3.9: docs/design/protocol.md without the site.
+"""The wire between a site and the coordinator, in plain Python: docs/design/protocol.md without the site.
 
 Protocol Buffers by hand, manifests of chunks, and one connection: frames within their bounds, hello, heartbeats.
 wire_site.py is a site that uses it.

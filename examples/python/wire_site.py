@@ -1,4 +1,4 @@
-"""A whole Tributary site in plain Python 3.9, from docs/design/protocol.md: this file and tributary_wire.py, no package.
+"""A whole Tributary site in plain Python, from docs/design/protocol.md: this file and tributary_wire.py, no package.
 With wire_masks.py and the package cryptography it takes part in masked jobs too.
 
 It fits the line y = slope * x + offset to points that never leave it (--points), and judges models on others that

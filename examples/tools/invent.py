@@ -47,7 +47,7 @@ TOOLS = [
 ]
 
 
-def line(site: str, question: str, answer: "dict[str, object]") -> str:
+def line(site: str, question: str, answer: dict[str, object]) -> str:
     messages = [{"role": "user", "content": question}, {"role": "assistant", **answer}]
     return json.dumps({"tools": TOOLS, "messages": messages, "site": site}) + "\n"
 

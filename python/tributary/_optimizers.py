@@ -14,7 +14,7 @@ def before_steps(torch: Any, correct: Callable[[Any], None], penalty: Callable[[
     """Optimizers that are made meanwhile call `correct(optimizer)` whenever their gradients are complete.
 
     The loss of a closure grows by `penalty(optimizer)`, since a line search compares losses.
-    PyTorch 1.13 has no step hooks, so each optimizer gets a `step` of its own.
+    Each optimizer gets a `step` of its own, which is taken away again.
     """
     base, made, stepping = torch.optim.Optimizer, [], False
     construct = base.__init__

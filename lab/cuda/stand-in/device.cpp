@@ -70,7 +70,7 @@ int64_t& variable(const std::string& name) {
   const auto [entry, isNew] = variables.try_emplace(name, 0);
   if (isNew) {
     if (name == "CAPABILITY") entry->second = 80;
-    if (name == "CAPACITY_BYTES") entry->second = int64_t{15} << 30;
+    if (name == "CAPACITY_BYTES") entry->second = 15LL << 30;
     if (const char* stated = getenv(("STAND_IN_" + name).c_str())) {
       entry->second = std::stoll(stated);
     }

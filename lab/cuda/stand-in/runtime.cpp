@@ -29,7 +29,7 @@ namespace {
 constexpr int SUCCESS = 0, INVALID_VALUE = 1, OUT_OF_MEMORY = 2, NO_DEVICE = 100;
 constexpr int HOST_TO_DEVICE = 1, DEVICE_TO_HOST = 2, DEVICE_TO_DEVICE = 3;
 constexpr int MAX_THREADS = 1024;
-constexpr int64_t TOTAL_BYTES = int64_t{16} << 30;
+constexpr int64_t TOTAL_BYTES = 16LL << 30;
 constexpr int64_t SHARED_BYTES = 48 << 10, CONSTANT_BYTES = 64 << 10;
 
 struct Kernel {

@@ -22,18 +22,16 @@ from typing import Any, Protocol
 from flwr.app import ConfigRecord, Context, Error, Message, RecordDict
 from flwr.common.constant import ErrorCode
 from flwr.serverapp import Grid
+from flwr.supercore.run import Run
 
 from tributary import _core
 from tributary._workers import Workers
 
-from . import _leftovers, _versions
+from . import _leftovers
 from ._client import ClientCode
 from ._pipes import id_of, task_seed
 from ._settings import Config
 
-_Run = (
-    getattr(_versions.module("flwr.supercore.run", "flwr"), "Run", None) or _versions.module("flwr.common.typing").Run
-)
 _QUIET_SECONDS = 10
 _EXIT_SECONDS = 2
 
@@ -108,7 +106,7 @@ class SimulatedGrid(Grid):
 
     def __init__(self, sites: Sites, options: Options, watcher: Watcher, scratch: Path) -> None:
         self._sites, self._options, self._watcher, self._scratch = sites, options, watcher, scratch
-        self._run = _Run.create_empty(sites.run_id)
+        self._run = Run.create_empty(sites.run_id)
         self._lock, self._node_locks = threading.RLock(), [threading.Lock() for _ in sites.nodes]
         self._workers: Workers | None = None
         self._idle: queue.SimpleQueue[Connection] = queue.SimpleQueue()

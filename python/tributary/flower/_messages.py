@@ -9,16 +9,15 @@ from typing import Any
 from flwr import common
 from flwr.app import ConfigRecord, Context, Message, Metadata, RecordDict
 from flwr.common.constant import SUPERLINK_NODE_ID
+from flwr.compat.common import recorddict_compat as legacy
 
 from tributary import _core
 
-from . import _arrays, _leftovers, _versions
+from . import _arrays, _leftovers
 from ._arrays import Arrays
 from ._client import ClientCode
 from ._errors import ErrorReply, Unsupported
 from ._settings import Config, Settings
-
-legacy = _versions.module("flwr.compat.common.recorddict_compat", "flwr.common.recorddict_compat")
 
 _TTL_SECONDS = 30 * 86400.0  # no round may take longer
 _LOSS_KEYS = {

@@ -19,10 +19,11 @@ from flwr.server import ServerAppComponents, ServerConfig, SimpleClientManager
 from flwr.server import strategy as legacy
 from flwr.server.compat.grid_client_proxy import GridClientProxy
 from flwr.serverapp import strategy as current
+from flwr.supercore.task_identity import TaskIdentity
 
 from tributary import _core
 
-from . import _arrays, _leftovers, _versions
+from . import _arrays, _leftovers
 from ._grid import SimulatedGrid
 from ._rounds import Rounds
 from ._settings import Config
@@ -67,14 +68,8 @@ class OwnServer:
             patch(
                 SimpleClientManager, "wait_for", lambda manager, num_clients, timeout=0: self._has(manager, num_clients)
             )
-            with contextlib.suppress(ImportError):  # older versions make a message without it
-                identity = _versions.module("flwr.supercore.task_identity").TaskIdentity
-                for name, value in (
-                    ("_task_id", 1),
-                    ("_run_id", self.grid.run.run_id),
-                    ("_node_id", SUPERLINK_NODE_ID),
-                ):
-                    patch(identity, name, value)
+            for name, value in (("_task_id", 1), ("_run_id", self.grid.run.run_id), ("_node_id", SUPERLINK_NODE_ID)):
+                patch(TaskIdentity, name, value)
             if quiet:
                 logger = logging.getLogger("flwr")
                 undo.callback(logger.setLevel, logger.level)

@@ -55,7 +55,7 @@ class FineTuning(unittest.TestCase):
         tributary.simulate(job, data="sites", out="first", quiet=True)
         command("model export --model first --format safetensors --out jobs/tiny")
 
-    def start(self, words: str) -> "subprocess.Popen[bytes]":
+    def start(self, words: str) -> subprocess.Popen[bytes]:
         process = subprocess.Popen([os.environ["TRIBUTARY"], *words.split()], stdout=subprocess.PIPE)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)

@@ -1,4 +1,4 @@
-"""An app's own server side, held against Flower's. PythonIT runs these with the oldest Flower and the newest."""
+"""An app's own server side, held against Flower's."""
 
 from __future__ import annotations
 
@@ -309,7 +309,7 @@ def train(message, context):
         self.assertEqual(order, ["round 0", "ROUND 1", "round 1", "ROUND 2", "round 2"])
 
     def test_other_versions_of_flower_are_named(self) -> None:
-        for version in ("1.21.0", "1.9.0", "0.19.0", "2.0.0"):
+        for version in ("1.41.0", "1.9.0", "0.19.0", "2.0.0"):
             self.assertRaisesRegex(
                 tributary.Error, f"Flower {version}: pip install", _versions.require_accepted, version
             )

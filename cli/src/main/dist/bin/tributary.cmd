@@ -1,18 +1,17 @@
 @echo off
-rem Starts one Tributary process on Windows. It needs Java 17 or later: in JAVA_HOME, or on the PATH.
+rem Starts one Tributary process on Windows. It needs Java 25 or later: in JAVA_HOME, or on the PATH.
 rem The limits and settings are those that the script "tributary" beside it explains.
 setlocal
 for %%d in ("%~dp0..") do set "dist=%%~fd"
 set "java=java"
 if defined JAVA_HOME set "java=%JAVA_HOME%\bin\java.exe"
 set "TRIBUTARY_TRIED="
-rem Java 17 knows the first option, and Java 23 the second. Without them, Java 24 prints warnings.
+rem Without these, Java warns of each library that loads native code or uses Unsafe.
 set "access=--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
-"%java%" %access% -version >nul 2>&1
-if errorlevel 1 set "access=--enable-native-access=ALL-UNNAMED"
-if "%access%"=="--enable-native-access=ALL-UNNAMED" "%java%" %access% -version >nul 2>&1
+rem A Java before 25 refuses the first option.
+"%java%" -XX:+UseCompactObjectHeaders -Xshare:off -version >nul 2>&1
 if errorlevel 1 (
-  echo tributary: no Java was found, or one that is too old: install Java 17 or later, or set JAVA_HOME 1>&2
+  echo tributary: no Java was found, or one that is too old: install Java 25 or later, or set JAVA_HOME 1>&2
   exit /b 1
 )
 if not defined TRIBUTARY_MEMORY set "TRIBUTARY_MEMORY=0"

@@ -19,7 +19,7 @@ PIECE_VALUES = 1 << 18
 MAX_LOGITS = 1 << 27
 # In float16 the mean loss is multiplied by the first of these that does not overflow.
 LOSS_SCALES = (2.0 ** 15, 2.0 ** 9)
-OLDEST_PYTORCH = (1, 13)
+OLDEST_PYTORCH = (2, 9)
 LAYER_NORM_EPSILON = 1e-5  # of pictures; a transformer states its own
 
 
@@ -323,10 +323,7 @@ class Engine:
         groups = [group for group in groups if group["params"]]
         if self.local["optimizer"] == "sgd":
             return torch.optim.SGD(groups, rate, foreach=True)
-        try:
-            return torch.optim.AdamW(groups, rate, fused=True)
-        except (TypeError, RuntimeError):  # an older PyTorch
-            return torch.optim.AdamW([{key: group[key] for key in ("params", "weight_decay")} for group in groups], rate, foreach=True)
+        return torch.optim.AdamW(groups, rate, fused=True)
 
     def chunks(self, x: "torch.Tensor", targets: "torch.Tensor") -> "list[tuple[torch.Tensor, torch.Tensor]]":
         """A language model's logits for a whole batch could take more memory than all else."""

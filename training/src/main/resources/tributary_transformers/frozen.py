@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Self
 
 import torch
 from torch.utils._pytree import tree_leaves, tree_map_only
@@ -33,7 +33,7 @@ class Frozen(torch.Tensor):
     store: Store
 
     @staticmethod
-    def __new__(cls, store: Store, like: torch.Tensor, device: torch.device) -> Frozen:  # noqa: PYI034 - Self needs Python 3.11
+    def __new__(cls, store: Store, like: torch.Tensor, device: torch.device) -> Self:
         """`like` has the shape, the strides and the type that the model sees, and may be on the meta device."""
         made: Frozen = cls._make_wrapper_subclass(cls, like.shape, like.stride(), dtype=like.dtype, device=device)
         made.store = store

@@ -15,7 +15,7 @@ from . import Json, RefusedError, is_out_of_memory
 if TYPE_CHECKING:
     from .session import Session
 
-OLDEST = {"torch": (2, 4), "transformers": (5, 0), "peft": (0, 18)}
+OLDEST = {"torch": (2, 9), "transformers": (5, 0), "peft": (0, 18)}
 INSTALL = 'python -m pip install --upgrade torch "transformers>=5" peft'
 FORBIDDEN_EVENTS = frozenset({"socket.connect", "socket.getaddrinfo", "socket.sendto", "pickle.find_class"})
 WITHOUT_DATA = frozenset({"hello", "check", "outline", "describe", "quantizes", "load", "trial", "export"})
@@ -40,7 +40,7 @@ def require_packages() -> None:
         raise RefusedError(f"its Python lacks {', '.join(lacking)}: run {INSTALL} (for QLoRA, add bitsandbytes)")
 
 
-def start(options: Json) -> "Session":
+def start(options: Json) -> Session:
     """Imports the libraries, cut off from the hub and from the kernels that it serves."""
     require_packages()
     os.environ.update(HF_HUB_OFFLINE="1", HF_HUB_DISABLE_TELEMETRY="1", USE_HUB_KERNELS="0")
@@ -54,7 +54,7 @@ def start(options: Json) -> "Session":
     return Session(options)
 
 
-def listen(requests: "queue.SimpleQueue[tuple[Json, bytearray]]") -> None:
+def listen(requests: queue.SimpleQueue[tuple[Json, bytearray]]) -> None:
     try:
         with open(0, "rb", closefd=False) as incoming:
             for line in incoming:

@@ -315,7 +315,7 @@ final class CertificateIssuer {
     T make() throws GeneralSecurityException, IOException, OperatorCreationException;
   }
 
-  /** Every algorithm used is in every Java 17, so a failure is no fault of the user's. */
+  /** Every algorithm used is in every Java, so a failure is no fault of the user's. */
   static <T> T checked(Making<T> making) {
     try {
       return making.make();

@@ -31,7 +31,7 @@ public final class StandardStreams {
 
   private static void chooseEncoding(
       String name, PrintStream stream, Consumer<PrintStream> replace) {
-    // Java 17 sets this property only for a console. Picocli and logback.xml read it.
+    // Picocli and logback.xml read this property.
     String property = "sun." + name + ".encoding";
     String encoding = System.getProperty(property);
     if (encoding == null) {
@@ -42,7 +42,7 @@ public final class StandardStreams {
     replace.accept(new PrintStream(stream, true, charset));
   }
 
-  /** Java 19 and later name an encoding for every stream: the console's, or else the system's. */
+  /** Java names an encoding for every stream: the console's, or else the system's. */
   private static Optional<String> consoleEncoding(String name) {
     return Optional.ofNullable(System.getProperty(name + ".encoding"))
         .filter(encoding ->
@@ -51,15 +51,8 @@ public final class StandardStreams {
                 || isOnTerminal());
   }
 
-  /** From Java 22 on there may be a console without a terminal, which a new method tells. */
   public static boolean isOnTerminal() {
-    Optional<Console> console = Optional.ofNullable(System.console());
-    try {
-      return console.isPresent()
-          && (boolean) Console.class.getMethod("isTerminal").invoke(console.get());
-    } catch (ReflectiveOperationException olderJava) {
-      return true;
-    }
+    return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
   }
 
   /** Whether output was lost. A reader that has seen enough, such as {@code head}, loses none. */

@@ -86,12 +86,6 @@ class PythonIT {
   }
 
   @Test
-  @Tag("heavy")
-  void soTheyDoWithTheOldestFlower() throws Exception {
-    pythonOf("TRIBUTARY_TEST_OLD_FLOWER", "Flower 1.22").warmUnittest("test_strategies");
-  }
-
-  @Test
   void aSeedThatALibrarySetsStaysSecretAtARealSite() throws Exception {
     pythonOf("TRIBUTARY_TEST_TRANSFORMERS", "torch").unittest("test_seeds");
   }

@@ -76,15 +76,15 @@ class InstallationIT {
   void theWheelNeedsJavaButNoPath() throws Exception {
     sh("pip install \"$wheel\"; env/bin/python -c 'import cloudpickle'");
     assertThat(sh("fails env -u JAVA_HOME PATH=env/bin tributary demo"))
-        .startsWith("tributary: no Java is on the PATH: install JDK 17")
+        .startsWith("tributary: no Java is on the PATH: install JDK 25")
         .endsWith("exit code 1\n");
     assertThat(
             sh(
                 """
-                mkdir -p old/bin; cp /bin/true old/bin/java; echo 'JAVA_RUNTIME_VERSION="11.0.2"' >old/release
+                mkdir -p old/bin; cp /bin/true old/bin/java; echo 'JAVA_RUNTIME_VERSION="21.0.2"' >old/release
                 JAVA_HOME=old fails env/bin/tributary demo
                 """))
-        .contains("is version 11.0.2, older than Java 17");
+        .contains("is version 21.0.2, older than Java 25");
     assertThat(sh("PATH=/nowhere fails env/bin/python -m tributary job 'two words'"))
         .contains("two words")
         .endsWith("exit code 2\n");

@@ -17,7 +17,7 @@ final class PythonSite implements AutoCloseable {
   private static final List<String> PYTHONS =
       List.of("python3", "/usr/bin/python3", "/usr/local/bin/python3", "/opt/homebrew/bin/python3");
   private static final String CHECK =
-      "import ssl, sys; sys.exit(sys.version_info < (3, 9) or not ssl.HAS_TLSv1_3)";
+      "import ssl, sys; sys.exit(sys.version_info < (3, 14) or not ssl.HAS_TLSv1_3)";
 
   private final List<String> command;
   private final Path home;
@@ -73,7 +73,7 @@ final class PythonSite implements AutoCloseable {
     }
     assumeTrue(
         false,
-        "no python3 of 3.9 or later with TLS 1.3 and the packages "
+        "no python3 of 3.14 or later with TLS 1.3 and the packages "
             + List.of(packages)
             + " among "
             + PYTHONS);

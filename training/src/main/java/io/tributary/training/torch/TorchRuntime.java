@@ -99,7 +99,7 @@ public final class TorchRuntime implements AutoCloseable {
       return started;
     } catch (IOException e) {
       throw failure.apply(
-          e.getMessage() + " at its start: it needs Python 3.10 or later, and " + INSTALL);
+          e.getMessage() + " at its start: it needs Python 3.14 or later, and " + INSTALL);
     } catch (RuntimeException e) {
       started.close();
       throw e;
@@ -128,7 +128,7 @@ public final class TorchRuntime implements AutoCloseable {
     } catch (IOException | URISyntaxException | UserErrorException e) {
       LOG.info("trainer=pytorch cannot be started: {}", e.getMessage());
       throw failure.apply(
-          "its Python cannot be started: install Python 3.10 or later, and run " + INSTALL);
+          "its Python cannot be started: install Python 3.14 or later, and run " + INSTALL);
     }
   }
 
