@@ -35,7 +35,7 @@ class Frozen(torch.Tensor):
     @staticmethod
     def __new__(cls, store: Store, like: torch.Tensor, device: torch.device) -> Self:
         """`like` has the shape, the strides and the type that the model sees, and may be on the meta device."""
-        made: Frozen = cls._make_wrapper_subclass(cls, like.shape, like.stride(), dtype=like.dtype, device=device)
+        made: Self = cls._make_wrapper_subclass(cls, like.shape, like.stride(), dtype=like.dtype, device=device)
         made.store = store
         return made
 

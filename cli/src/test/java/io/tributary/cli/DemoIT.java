@@ -56,6 +56,7 @@ class DemoIT {
   @Test
   @Tag("measures")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc to measure memory")
+  @SuppressWarnings("JUnitMethodInvoked")
   void soItDoesWithTheJobAsItIsShipped() throws Exception {
     small = false;
     endsWithOneJsonObjectAndASiteKilledAndBack();

@@ -158,6 +158,7 @@ class SurroundingsIT {
 
   /** An empty file in the place of ND4J's CUDA back end makes this build take itself for one. */
   @Test
+  @SuppressWarnings("InlineFormatString")
   void aSiteWithoutAWorkingGpuSaysSoAndFetchesNoBase() throws Exception {
     TinyChatModel.write(directory.resolve("tiny"), null);
     Files.writeString(

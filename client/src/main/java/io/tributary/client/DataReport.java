@@ -328,6 +328,7 @@ public record DataReport(
                 how));
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   static void line(StringBuilder out, String format, Object... values) {
     // Labels, names of files and what is wrong with them are the data's words.
     out.append(OneLine.of(String.format(Locale.ROOT, format, values), Integer.MAX_VALUE));

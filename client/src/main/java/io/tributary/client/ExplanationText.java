@@ -160,6 +160,7 @@ record ExplanationText(UpdateExplanation leaving) {
     leaving.metrics().forEach(metric -> line(out, "  metric %s, one number", metric));
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private static void line(StringBuilder out, String format, Object... values) {
     out.append(String.format(Locale.ROOT, format, values)).append('\n');
   }

@@ -180,7 +180,7 @@ public final class ReceiptAudit {
             List.copyOf(valid.values()));
     valid.forEach((entry, receipt) ->
         findings.add(audited(entry, receipt, isSecond(entry, valid.keySet()), audit)));
-    findings.sort(Comparator.comparing(Finding::round));
+    findings.sort(Comparator.comparingInt(Finding::round));
     return findings;
   }
 

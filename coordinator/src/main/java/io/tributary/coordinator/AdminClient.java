@@ -35,8 +35,10 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.Proxy;
+import java.net.URI;
 import java.net.URL;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -336,8 +338,10 @@ public final class AdminClient implements JobReader {
       JsonNode endpoint = Json.MAPPER.readTree(Files.readAllBytes(CoordinatorHome.endpoint(home)));
       String token =
           Files.readString(CoordinatorHome.adminToken(home), StandardCharsets.US_ASCII).strip();
-      String host = InetAddress.getLoopbackAddress().getHostAddress();
-      URL url = new URL("http", host, endpoint.path("adminPort").asInt(), path);
+      String host =
+          InetAddress.getLoopbackAddress() instanceof Inet6Address ? "[::1]" : "127.0.0.1";
+      URL url =
+          URI.create("http://" + host + ":" + endpoint.path("adminPort").asInt() + path).toURL();
       HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
       http.setConnectTimeout(TIMEOUT_MILLIS);
       http.setReadTimeout(

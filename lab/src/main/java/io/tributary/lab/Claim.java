@@ -121,7 +121,7 @@ record Claim(String claim, String value, String unit, String ours, String beside
       }
       values.add(each.asDouble());
     }
-    return values;
+    return Collections.unmodifiableList(values);
   }
 
   private static JsonNode field(String path, JsonNode answer) {

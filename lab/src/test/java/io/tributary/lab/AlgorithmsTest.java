@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 class AlgorithmsTest {
+  @SuppressWarnings("InlineFormatString")
   private static final String JOB =
       """
       name: job-%d
@@ -56,6 +57,7 @@ class AlgorithmsTest {
       local: {optimizer: sgd, learning-rate: 0.25, steps: 2, weight-decay: 0, gradient-clipping-norm: none}
       round: {cohort: 2}
       """;
+
   private static final Valley NORTH = new Valley(2, 4, 1, 2);
   private static final Valley SOUTH = new Valley(1, -4, 3, 1);
   private static final List<ClientAgent> CLIENTS = new ArrayList<>();

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 class HalfPrecisionTest {
+  @SuppressWarnings("InlineFormatString")
   private static final String JOB =
       """
       name: in-%1$s

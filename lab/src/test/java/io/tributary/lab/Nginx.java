@@ -21,6 +21,7 @@ final class Nginx implements AutoCloseable {
   private static final Path PROGRAM = Path.of("/usr/sbin/nginx");
 
   /** What a distribution's nginx.conf provides, here for any user and in one process. */
+  @SuppressWarnings("InlineFormatString")
   private static final String AROUND =
       """
       daemon off; master_process off; pid pid; error_log log info;

@@ -89,6 +89,7 @@ class PageAccessIT {
   }
 
   @Test
+  @SuppressWarnings("InlineFormatString")
   void aJobIsApprovedByKeyboardOverHttpsAndNoOtherSiteInterferes() throws Exception {
     certify();
     example("north.csv");

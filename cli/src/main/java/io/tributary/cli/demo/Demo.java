@@ -238,6 +238,7 @@ abstract class Demo<R> {
         message + "\nThe end of the log of " + process.name() + ":\n" + process.endOfLog());
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   final void say(String format, Object... values) {
     out.println(String.format(Locale.ROOT, format, values));
   }

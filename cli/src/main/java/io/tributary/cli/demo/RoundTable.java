@@ -105,6 +105,7 @@ final class RoundTable {
     return String.join("; ", reasons);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private void line(String format, Object... values) {
     out.println(String.format(Locale.ROOT, format, values).stripTrailing());
   }

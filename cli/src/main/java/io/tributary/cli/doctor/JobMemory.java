@@ -157,6 +157,7 @@ record JobMemory(
     return (bytes >> 20) + 1;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private static void row(PrintWriter out, String name, String format, Object... values) {
     out.printf(Locale.ROOT, "%-17s %s%n", name, String.format(Locale.ROOT, format, values));
   }

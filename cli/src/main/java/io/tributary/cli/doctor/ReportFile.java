@@ -53,7 +53,7 @@ final class ReportFile {
   /** Takes out these names, each with a domain that follows it, and all paths. */
   static String hide(String text, List<String> names) {
     for (String name :
-        names.stream().sorted(Comparator.comparing(String::length).reversed()).toList()) {
+        names.stream().sorted(Comparator.comparingInt(String::length).reversed()).toList()) {
       if (name.length() > 1) {
         text =
             text.replaceAll("(?i)(?<!\\w)" + Pattern.quote(name) + "(?!\\w)(\\.[\\w-]+)*", HIDDEN);

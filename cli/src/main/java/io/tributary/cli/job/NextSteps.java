@@ -18,6 +18,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.OptionSpec;
@@ -95,7 +96,7 @@ public final class NextSteps {
           "  %s model export --model %s --format peft --out adapter"
               .formatted(command(), word(shown(out))));
     }
-    return lines;
+    return Collections.unmodifiableList(lines);
   }
 
   /**

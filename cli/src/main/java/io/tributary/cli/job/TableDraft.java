@@ -222,7 +222,7 @@ final class TableDraft {
               + "%s gives the label away (leakage): it predicts %s almost perfectly. Take it out unless it is known beforehand"
                   .formatted(column.name(), label.name()));
     }
-    return lines;
+    return Collections.unmodifiableList(lines);
   }
 
   private String number(ColumnProfile column) {

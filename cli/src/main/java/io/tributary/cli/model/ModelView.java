@@ -172,6 +172,7 @@ public record ModelView(
     fact(out, "bytes per update", "%,d", summary.bytesPerUpdate());
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private static void fact(PrintWriter out, String name, String format, Object... values) {
     String said = OneLine.ofEach(String.format(Locale.ROOT, format, values));
     out.printf(Locale.ROOT, "%-16s %s%n", name, said);

@@ -183,12 +183,14 @@ public final class LiveLine {
         >= Math.min(RAREST_PLAIN_MILLIS, Math.max(PLAIN_MILLIS, quarter));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized void log(Supplier<Activity> said, String line) {
     if (activity == said) { // or it would land in a result that has begun meanwhile
       err.println(line);
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized void draw(Supplier<Activity> said, String line) {
     if (activity == said) { // not over meanwhile
       drawn = line;

@@ -279,6 +279,7 @@ public final class SimulationDisplay implements SimulationListener, Supplier<Act
     }
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private void say(String format, Object... values) {
     out.println(String.format(Locale.ROOT, format, values));
   }

@@ -15,6 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SimulationDisplayTest {
   private static final String LANGUAGE = "model: {preset: gpt-tiny}";
+
+  @SuppressWarnings("InlineFormatString")
   private static final String TABLE =
       "model: {preset: mlp}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, %s}}";
 

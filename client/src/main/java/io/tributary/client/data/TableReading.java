@@ -275,7 +275,7 @@ public final class TableReading {
             scale(table.cells(rows[row]), into);
           }
 
-          /** Fetches all rows first: their waits for the memory then overlap. */
+          // Fetches all rows first: their waits for the memory then overlap.
           @Override
           public void read(int[] batch, float[][] into) {
             int[] places = new int[batch.length];

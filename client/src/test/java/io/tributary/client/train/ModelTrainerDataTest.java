@@ -63,6 +63,7 @@ final class ModelTrainerDataTest {
     Files.writeString(directory.resolve("t.csv"), text);
   }
 
+  @SuppressWarnings("InlineFormatString")
   private static JobSpec job(String classes) {
     String yaml =
         """

@@ -6,6 +6,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.store.Json;
 import io.tributary.common.tags.TagSet;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ public final class MoreClasses {
     if (job.model().base() == null && stated.states("model.head.classes")) {
       change.put("model.head.classes", Integer.toString(names.size() + added.size()));
     }
-    return change;
+    return Collections.unmodifiableMap(change);
   }
 
   private static String union(List<String> own, List<String> more) {

@@ -172,6 +172,7 @@ public final class ConfigReader {
         "%s is not UTF-8 in line %d: give a YAML file, saved as UTF-8".formatted(file, sound + 1));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static <T> T parse(ObjectMapper mapper, byte[] bytes, Class<T> type, String source) {
     if (bytes.length > MAX_CONFIG_BYTES) {
       throw usage(

@@ -167,6 +167,7 @@ public final class HeadSums {
   }
 
   /** Records share their head. Widening it for each would take most of an exchange's time. */
+  @SuppressWarnings("ReferenceEquality")
   private double[] logits(float[] head, double[] extended) {
     if (head != lastHead) {
       lastHead = head;

@@ -210,6 +210,7 @@ final class Svg {
         escaped(title), width, height, content, legend);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   static String format(String pattern, Object... values) {
     return String.format(Locale.ROOT, pattern, values);
   }

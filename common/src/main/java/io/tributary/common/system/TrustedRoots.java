@@ -10,6 +10,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -39,7 +40,7 @@ public final class TrustedRoots {
   public static List<X509Certificate> ofSystem(Map<String, String> environment) {
     List<X509Certificate> all = new ArrayList<>(ofJava());
     if (System.getProperty("javax.net.ssl.trustStore") != null) {
-      return all; // a stated choice
+      return Collections.unmodifiableList(all); // a stated choice
     }
     all.addAll(inFirstReadable(SYSTEM_BUNDLES.stream()));
     all.addAll(inFirstReadable(Stream.ofNullable(environment.get("SSL_CERT_FILE"))));

@@ -155,6 +155,7 @@ public final class ChunkSpool implements AutoCloseable {
    * @throws ProtocolException when there is no such chunk, or the bytes are not it; nothing changes
    * @throws IOException when it cannot be written; the chunk stays lacking
    */
+  @SuppressWarnings("ReferenceEquality")
   public synchronized Result accept(int index, ByteBuf data) throws IOException {
     if (index < 0 || index >= manifest.chunkCount()) {
       throw new ProtocolException(

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ObjectiveTest {
+  @SuppressWarnings("InlineFormatString")
   private static final String JOB =
       """
       name: job
@@ -23,6 +24,7 @@ class ObjectiveTest {
       round: {cohort: 2}
       %s
       """;
+
   private static final String CLASSIFIER =
       "gpt-tiny, stack: encoder, head: {kind: classification, classes: 2}";
 

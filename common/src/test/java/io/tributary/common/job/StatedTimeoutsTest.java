@@ -16,6 +16,7 @@ class StatedTimeoutsTest {
   private static final String DEFAULTS =
       ", deadline-millis: 600000, evaluation-deadline-millis: 120000, start-wait-millis: 600000";
 
+  @SuppressWarnings("InlineFormatString")
   private static StatedJob file(String more) {
     String yaml =
         "{name: a, seed: 1, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 1, steps: 1}, round: {cohort: 2%s}}";

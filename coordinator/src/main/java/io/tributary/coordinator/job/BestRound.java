@@ -10,6 +10,7 @@ import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -220,7 +221,7 @@ public final class BestRound {
       otherScorers().map(JobNote::warning).ifPresent(notes::add);
     }
     notConverged().map(JobNote::warning).ifPresent(notes::add);
-    return notes;
+    return Collections.unmodifiableList(notes);
   }
 
   private Optional<String> adviceOn(AnswerShares shares) {

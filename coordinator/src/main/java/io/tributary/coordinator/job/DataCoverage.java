@@ -16,6 +16,7 @@ import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -254,7 +255,7 @@ public final class DataCoverage {
       lines.add("All data of " + sites(idle) + " that trained in no round stayed unread.");
     }
     cutWeights().ifPresent(lines::add);
-    return lines;
+    return Collections.unmodifiableList(lines);
   }
 
   /**

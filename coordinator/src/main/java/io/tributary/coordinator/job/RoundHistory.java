@@ -263,7 +263,7 @@ final class RoundHistory {
                   .map(upload -> new TreeMap<>(upload.metrics()))
                   .orElse(null)));
     });
-    return sites;
+    return Collections.unmodifiableList(sites);
   }
 
   private static String reason(SiteState state) {

@@ -186,6 +186,7 @@ final class Invariants {
     String digest(byte[] content);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void checkFile(String path, String digest, Promise promise, Digester digester) {
     Optional<Object> mark = disk.durableMark(path);
     if (mark.isPresent() && mark.get() == verified.get(path)) {

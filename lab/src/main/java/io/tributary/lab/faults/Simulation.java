@@ -289,6 +289,7 @@ public final class Simulation {
   }
 
   /** A process of a host passes a moment for the n-th time in its life. */
+  @SuppressWarnings("ReferenceEquality")
   void passed(SimulatedHost host, CrashMoment moment, int count) {
     for (Fault fault : schedule.faults()) {
       if (fault instanceof Fault.PartitionAt at

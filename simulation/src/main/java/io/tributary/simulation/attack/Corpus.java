@@ -175,7 +175,7 @@ public sealed interface Corpus {
                 return ModelTrainer.reported(task.job(), heldOut.evaluate(engine, task.weights()));
               }
 
-              /**
+              /*
                * A private site splits its records by their names: each gets one that puts it on its
                * side.
                */
@@ -291,7 +291,8 @@ public sealed interface Corpus {
       List<String> words =
           Stream.concat(
                   Stream.of("?"),
-                  counts.keySet().stream().sorted(Comparator.comparing(word -> -counts.get(word))))
+                  counts.keySet().stream()
+                      .sorted(Comparator.comparingLong(word -> -counts.get(word))))
               .limit(WORDS)
               .toList();
       Map<String, Integer> tokens =

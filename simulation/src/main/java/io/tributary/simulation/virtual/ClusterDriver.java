@@ -201,7 +201,7 @@ final class ClusterDriver implements RemoteSum {
         wanted.stream()
             .filter(site -> !reports.containsKey(site))
             .sorted(
-                Comparator.comparing(site ->
+                Comparator.comparingLong(site ->
                     -(train ? plans.get(site).steps() : plans.get(site).evaluationExamples())))
             .toList();
     if (sites.isEmpty()) {

@@ -33,7 +33,7 @@ public record Deal(
     List<Integer> largest =
         IntStream.range(0, all.classes().size())
             .boxed()
-            .sorted(Comparator.comparing(c -> -all.sizes().get(c)))
+            .sorted(Comparator.comparingInt(c -> -all.sizes().get(c)))
             .limit(most)
             .sorted()
             .toList();

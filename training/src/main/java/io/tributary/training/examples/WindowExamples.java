@@ -4,6 +4,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.runtime.Views;
 import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -118,7 +119,7 @@ abstract class WindowExamples implements SplitExamples {
       long start = segmentStart + below(segmentEnd - segmentStart - size + 1, random);
       regions.add(new Region(start, start + size));
     }
-    return regions;
+    return Collections.unmodifiableList(regions);
   }
 
   /** Makes an example of a window, all that is random in it drawn from {@code random}. */

@@ -15,6 +15,7 @@ record NumberGrammar(Shape.Numeric shape, String text, Grammar then) implements 
   private static final Pattern FREE = Pattern.compile(DECIMAL + "(?:[eE][-+]?[0-9]{1,2})?");
 
   @Override
+  @SuppressWarnings("JdkObsolete")
   public void read(int unsignedByte, Consumer<Grammar> rest) {
     if ("0123456789+-.eE".indexOf(unsignedByte) >= 0) {
       String longer = text + (char) unsignedByte;

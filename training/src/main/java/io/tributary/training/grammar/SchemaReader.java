@@ -239,7 +239,7 @@ final class SchemaReader {
     for (String key : List.of(inclusive, exclusive)) {
       if (schema.has(key)) {
         BigDecimal value = decimal(schema.get(key), key);
-        if (tightest == null || value.compareTo(tightest.value()) * inwards >= 0) {
+        if (tightest == null || Integer.signum(value.compareTo(tightest.value())) * inwards >= 0) {
           tightest = new Bound(value, key.equals(exclusive));
         }
       }

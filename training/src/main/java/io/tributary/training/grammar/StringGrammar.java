@@ -36,6 +36,7 @@ record StringGrammar(
   }
 
   @Override
+  @SuppressWarnings("JdkObsolete")
   public void read(int unsignedByte, Consumer<Grammar> rest) {
     String unit = pending + (char) unsignedByte;
     if (unit.equals("\"")) {
@@ -72,6 +73,7 @@ record StringGrammar(
         && (shape.format() == null || shape.format().matcher(text).matches());
   }
 
+  @SuppressWarnings("JdkObsolete")
   private void grown(String character, Consumer<Grammar> rest) {
     String longer = text + character;
     Matcher format = shape.format() == null ? null : shape.format().matcher(longer);

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class TokenizerBinding implements Function<String, NativeTokenizer> {
   private static final Cleaner CLEANER = Cleaner.create();
 
+  @SuppressWarnings("restricted")
   public TokenizerBinding(List<Path> libraries) {
     libraries.forEach(file -> System.load(file.toString()));
   }

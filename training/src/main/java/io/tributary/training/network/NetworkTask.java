@@ -165,7 +165,7 @@ public final class NetworkTask {
               return network.loss(examples.batch(new int[] {row}));
             }
 
-            /** A program's own examples get no trial: their shape is unknown until one is read. */
+            // A program's own examples get no trial: their shape is unknown until one is read.
             @Override
             public void trial(boolean trains) {
               if (examples instanceof NumericExamples rows) {

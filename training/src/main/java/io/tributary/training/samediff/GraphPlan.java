@@ -66,6 +66,7 @@ public final class GraphPlan implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void layOut(SameDiff graph, List<Map<String, INDArray>> stageOutputs) {
     Map<String, INDArray> targets = new LinkedHashMap<>();
     stageOutputs.forEach(targets::putAll);

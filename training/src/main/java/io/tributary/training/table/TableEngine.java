@@ -22,6 +22,7 @@ import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.scoring.ScoredExample;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -253,7 +254,7 @@ public final class TableEngine implements AutoCloseable {
         return sums;
       }
 
-      /** Only convolutions are computed on a device, and every image needs the same memory. */
+      // Only convolutions are computed on a device, and every image needs the same memory.
       @Override
       public void trial(boolean trains) {
         if (config.convolves()) {
@@ -420,7 +421,7 @@ public final class TableEngine implements AutoCloseable {
         answeringBatches == null ? network(weights, batchSize(), null) : answeringBatches;
     List<double[]> all = new ArrayList<>();
     forward(answeringBatches, rows, done -> {}, (outputs, label) -> all.add(decoded(outputs)));
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   private double[] decoded(float[] outputs) {

@@ -7,6 +7,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.pretrained.Checkpoint;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -70,7 +71,7 @@ record Binding(
     for (String name : List.of(ModelTensors.EMBEDDING_ROWS, ModelTensors.HEAD_ROWS)) {
       layout.find(name).ifPresent(rows -> all.add(whole(model, rows, name)));
     }
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   private static String layer(String weight) {

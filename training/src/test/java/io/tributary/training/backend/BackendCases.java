@@ -7,6 +7,7 @@ import io.tributary.training.pretrained.FamilyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -75,7 +76,7 @@ public final class BackendCases {
       models.add(model(family, "{kind: head-only}", language));
       models.add(model(family, "{kind: lora, targets: [head]}", language));
     }
-    return models;
+    return Collections.unmodifiableList(models);
   }
 
   /**

@@ -77,6 +77,7 @@ class OldCheckpointTest {
     save(modern.resolve("model.safetensors"), old.resolve(file), which);
   }
 
+  @SuppressWarnings("InlineFormatString")
   private BaseModel base(String from) {
     String job = "{name: a, rounds: 1, model: {from: %s}, data: {classes: [a, b]}}";
     return JobFiles.fromYaml(job.formatted(from), directory, "job.yaml").model().base();

@@ -82,6 +82,7 @@ class TorchSaveOracleTest {
         .hasMessageContaining("asks for torch.nn.modules.linear.Linear");
   }
 
+  @SuppressWarnings("InlineFormatString")
   private TransformerConfig model(String from) {
     String job =
         "{name: a, rounds: 1, model: {from: %s, context-length: 4}, objective: masked-language-model}";

@@ -7,6 +7,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -125,7 +126,7 @@ record Codestream(
       }
     }
     require(!scans.isEmpty(), DAMAGED_LS);
-    return scans;
+    return Collections.unmodifiableList(scans);
   }
 
   private static Codestream jpegLs(ByteBuffer stream, ByteBuffer frame, int channels) {

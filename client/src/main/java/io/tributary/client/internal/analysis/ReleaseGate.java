@@ -17,6 +17,7 @@ import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -112,7 +113,7 @@ public final class ReleaseGate {
     }
     audit.note(
         "site", "named-values", "name", job.name(), "columns", String.join(", ", values.keySet()));
-    return values;
+    return Collections.unmodifiableMap(values);
   }
 
   /** Whether this site has begun to answer this run of an analysis. */

@@ -27,6 +27,7 @@ public abstract class DatasetReader<T extends Record> extends JsonDeserializer<T
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public T deserialize(JsonParser parser, DeserializationContext context) throws IOException {
     String key = "datasets." + parser.currentName();
     Map<String, Object> parts = new HashMap<>();

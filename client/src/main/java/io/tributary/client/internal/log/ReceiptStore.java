@@ -245,7 +245,7 @@ public final class ReceiptStore {
     }
     entries.sort(
         Comparator.comparing(Entry::run)
-            .thenComparing(Entry::round)
+            .thenComparingInt(Entry::round)
             .thenComparing(entry -> entry.file().toString()));
     return entries;
   }

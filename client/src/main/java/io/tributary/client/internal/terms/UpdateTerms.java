@@ -13,6 +13,7 @@ import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.wire.WireLimits;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,7 +106,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
           "masked: times its weight, rounded up or down at random to %d bits after the point, and hidden under a new mask"
               .formatted(job.maskFormat().scaleBits()));
     }
-    return stages;
+    return Collections.unmodifiableList(stages);
   }
 
   /** The terms after training, when even an opaque trainer has counted its examples. */

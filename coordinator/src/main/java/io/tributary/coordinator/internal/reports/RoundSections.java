@@ -65,6 +65,7 @@ final class RoundSections {
         .toList();
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType")
   private List<Column> ofScripts() {
     Column outcome =
         new Column(

@@ -16,6 +16,7 @@ import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.internal.views.ExternalValidation;
 import io.tributary.coordinator.internal.views.JobViews;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -57,7 +58,7 @@ final class ValidationSections {
     List<Section> sections = new ArrayList<>();
     sections.add(new Sheet.Facts(ExternalValidation.TITLE, facts));
     parts.forEach(part -> sections.add(retitled(part)));
-    return sections;
+    return Collections.unmodifiableList(sections);
   }
 
   private static Section bySite(JobSpec scoring, Round round) {

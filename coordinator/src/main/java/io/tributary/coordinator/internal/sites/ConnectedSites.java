@@ -220,6 +220,7 @@ public final class ConnectedSites {
   }
 
   /** Whether the connection is the one that speaks for its site. */
+  @SuppressWarnings("ReferenceEquality")
   public boolean isCurrent(SiteName site, WireConnection connection) {
     Link link = links.get(site);
     return link != null && link.connection == connection;

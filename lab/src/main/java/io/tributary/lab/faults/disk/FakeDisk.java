@@ -131,6 +131,7 @@ public final class FakeDisk {
    * Returns the forced content of a file that is sure to be found after a power cut under this
    * name; empty if there is none.
    */
+  @SuppressWarnings("ReferenceEquality")
   public Optional<byte[]> durableContent(String path) {
     DiskNode durable = walk(path, true);
     return durable instanceof FileNode file && file.isForced() && durable == walk(path, false)
@@ -142,6 +143,7 @@ public final class FakeDisk {
    * Returns something that stays the same object as long as {@link #durableContent} does; empty
    * when that is.
    */
+  @SuppressWarnings("ReferenceEquality")
   public Optional<Object> durableMark(String path) {
     DiskNode durable = walk(path, true);
     return durable instanceof FileNode file && file.isForced() && durable == walk(path, false)
@@ -220,6 +222,7 @@ public final class FakeDisk {
     change(new Entry(parentOf(path), path.name(), null));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   void move(FakePath from, FakePath to, boolean replace) throws IOException {
     DiskNode moved = require(from);
     DirectoryNode target = parentOf(to);

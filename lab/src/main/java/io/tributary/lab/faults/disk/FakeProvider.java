@@ -225,6 +225,7 @@ final class FakeProvider extends FileSystemProvider {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public boolean isSameFile(Path path, Path other) throws IOException {
     FakePath one = ours(path);
     FakePath two = ours(other);

@@ -262,6 +262,7 @@ public final class Nd4jBackend implements Backend {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public void linear(List<Matmul> terms, @Nullable Tensor start, Tensor result) {
     matmuls.linear(gemm(terms.get(0), start == result, result));
     terms.stream().skip(1).forEach(adapter -> matmul(adapter, true, result));

@@ -14,6 +14,7 @@ import io.tributary.training.engine.BatchImage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** Predicts a pretrained model's class, labels or number for images. */
@@ -98,7 +99,7 @@ public final class ImagePredictor implements Predictor<byte[], Prediction> {
                       () -> Preprocessing.normalized(frame.pixels().clone(), vision), null)),
           rows -> answers.add(outputs.ofLogits(head, rows.get(0), note)));
     }
-    return answers;
+    return Collections.unmodifiableList(answers);
   }
 
   static String noteOnFirstOf(int frames) {

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -225,7 +226,7 @@ public final class SourceFiles {
           "it must name 1 to %d files NAME%s beside it"
               .formatted(MAX_FILES - SMALL.size(), format.suffix()));
     }
-    return names;
+    return Collections.unmodifiableSet(names);
   }
 
   /**
