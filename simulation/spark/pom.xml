@@ -13,6 +13,9 @@
     <tests.excluded>none</tests.excluded>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- Failsafe alone would ignore -DskipTests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
     <maven.compiler.proc>none</maven.compiler.proc>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
