@@ -233,7 +233,7 @@ public final class FineTuningDefaults {
   }
 
   void fillRounds(IntSupplier sites) {
-    if (privately.apply()) {
+    if (privately.applies()) {
       privately.fillRounds();
     } else if (hasSchedule()) {
       job.fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
@@ -271,7 +271,7 @@ public final class FineTuningDefaults {
           rounded(sgdRate()),
           "default for SGD with this tuning, clipping and privacy");
     }
-    if (privately.apply()) {
+    if (privately.applies()) {
       privately.fillTraining();
     } else if (hasSchedule()) {
       fillSchedule();

@@ -2,7 +2,6 @@ package io.tributary.common.base;
 
 import static io.tributary.common.base.FilledKeys.rounded;
 
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.internal.PrivateScore;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
@@ -18,11 +17,15 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
 
   private static final String DP_SGD = "default under DP-SGD";
   private static final String JOINT = "default of a private language model's joint steps";
+  private static final int JOINT_ROUNDS = 40;
+
+  /** The records that a joint step draws at all sites together. */
+  private static final int JOINT_BATCH = 512;
 
   /**
    * A stated sample rate counts without privacy too, so that the job's check names what it lacks.
    */
-  boolean apply() {
+  boolean applies() {
     return stated.isPrivate() || stated.states(SAMPLE_RATE);
   }
 
@@ -55,7 +58,7 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
 
   void fillRounds() {
     boolean joint = takesJointSteps();
-    job.fill("rounds", joint ? JointSteps.ROUNDS : 10, joint ? JOINT : DP_SGD);
+    job.fill("rounds", joint ? JOINT_ROUNDS : 10, joint ? JOINT : DP_SGD);
   }
 
   void fillTraining() {
@@ -137,14 +140,14 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
   private void fillJointSteps() {
     job.fill(
         "local.batch-size",
-        stated.states(SAMPLE_RATE) ? 4_096 : JointSteps.BATCH,
+        stated.states(SAMPLE_RATE) ? 4_096 : JOINT_BATCH,
         JOINT + ": the largest batch");
     job.fill(SAMPLE_RATE, 1.0, JOINT + "; it falls so that all sites' records fill one batch");
     job.fill("local.steps", 1, JOINT);
     job.fill("model.tuning.freeze-a", true, JOINT);
     if (!job.has("local.learning-rate")) {
       double rate =
-          0.7 * fittedRate(JointSteps.ROUNDS) * (job.is("model.tuning.freeze-a", "true") ? 1 : 0.5);
+          0.7 * fittedRate(JOINT_ROUNDS) * (job.is("model.tuning.freeze-a", "true") ? 1 : 0.5);
       job.fill("local.learning-rate", rounded(rate), JOINT);
       job.fill("local.final-learning-rate", rounded(0.3 * rate), JOINT);
     }

@@ -15,11 +15,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class JointSteps {
-  public static final int ROUNDS = 40;
-
-  /** The default of the records that a step draws at all sites together. */
-  public static final int BATCH = 512;
-
   private static final MathContext TWO_DIGITS = new MathContext(2, RoundingMode.FLOOR);
 
   private JointSteps() {}

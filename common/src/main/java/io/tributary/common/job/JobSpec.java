@@ -320,31 +320,11 @@ public record JobSpec(
 
   /** The same job with another seed, number of rounds and round rules. */
   public JobSpec with(long otherSeed, int otherRounds, RoundRules otherRules) {
-    return new JobSpec(
-        name,
-        otherSeed,
-        otherRounds,
-        objective,
-        model,
-        data,
-        local,
-        otherRules,
-        update,
-        aggregation,
-        server,
-        keep,
-        stopAfter,
-        privacy,
-        evaluate,
-        algorithm,
-        analysis,
-        dataset,
-        sites,
-        purpose,
-        reference,
-        study,
-        validationSites,
-        schedule);
+    Map<String, Object> keys = Kinds.parameters(this);
+    keys.put("seed", otherSeed);
+    keys.put("rounds", otherRounds);
+    keys.put("round", otherRules);
+    return Kinds.create(JobSpec.class, keys);
   }
 
   /** The same job with other local training. If that has no passes, the job loses its schedule. */

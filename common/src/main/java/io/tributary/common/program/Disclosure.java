@@ -142,7 +142,7 @@ public enum Disclosure {
             uploads,
             Trait.POOLED_CELLS.holdsFor(job)
                 ? List.of(POOLED_COUNTS)
-                : !job.method().isAnalysis() ? ofValidation(noisy, true) : List.<Disclosure>of(),
+                : job.method().isAnalysis() ? List.<Disclosure>of() : ofValidation(noisy, true),
             ofAnyRelease(noisy),
             Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
             ofData(job))
