@@ -303,7 +303,7 @@ public record JobSpec(
     try {
       return StoredJobs.read(json, "the offered job");
     } catch (UserErrorException e) {
-      throw e.getMessage().contains("unknown key ")
+      throw e.isAbout(UserErrorException.Topic.UNKNOWN_KEY)
           ? new UserErrorException(
               e.kind(),
               "this site must upgrade Tributary, for the job is of a newer version: "
