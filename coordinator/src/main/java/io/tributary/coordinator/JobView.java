@@ -58,43 +58,6 @@ public record JobView(
     OPTIONAL
   }
 
-  public JobView(
-      String job,
-      String runId,
-      String state,
-      String reason,
-      int round,
-      int rounds,
-      String modelDigest,
-      String modelDirectory,
-      String submittedAt,
-      Boolean roundsAtMost,
-      String submittedBy,
-      List<String> sites,
-      Map<String, String> missingSites,
-      Boolean waitsForSites,
-      Boolean waiting,
-      String study) {
-    this(
-        job,
-        runId,
-        state,
-        reason,
-        round,
-        rounds,
-        modelDigest,
-        modelDirectory,
-        submittedAt,
-        roundsAtMost,
-        submittedBy,
-        sites,
-        missingSites,
-        waitsForSites,
-        waiting,
-        study,
-        null);
-  }
-
   /** The committed rounds in words, and of how many if that is known. */
   public String progress() {
     return round + (roundsAtMost == null ? " of " + rounds : "");

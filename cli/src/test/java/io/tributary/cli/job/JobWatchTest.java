@@ -23,7 +23,8 @@ class JobWatchTest {
   private static JobDetails job(String state) {
     return new JobDetails(
         new JobView(
-            "j", "r", state, null, 0, 3, null, null, "", null, null, null, null, null, null, null),
+            "j", "r", state, null, 0, 3, null, null, "", null, null, null, null, null, null, null,
+            null),
         new JobStatus(
             "j",
             state,

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -126,6 +127,17 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
         byReason.entrySet().stream()
             .map(each -> names(each.getValue()) + ": " + each.getKey())
             .toList());
+  }
+
+  /**
+   * Finds the sites that were {@link #listed}. Of a failed job, the ledger keeps only that text.
+   */
+  public static List<String> namedIn(String reason) {
+    return Pattern.compile("([\\w.-]+)[,:] ")
+        .matcher(reason)
+        .results()
+        .map(site -> site.group(1))
+        .toList();
   }
 
   /** Lists the first names, and counts the rest. */

@@ -5,9 +5,9 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Membership;
-import io.tributary.coordinator.internal.scheduling.NeededSites;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,15 +15,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Says why a job does not advance, and which sites it has gone without. */
 final class JobWaits {
   private static final int MAX_NAMES = 100;
-
-  /** A reason lists sites as in "north, south: away". */
-  private static final Pattern NAMED = Pattern.compile("([\\w.-]+)[,:] ");
 
   private JobWaits() {}
 
@@ -33,7 +29,7 @@ final class JobWaits {
 
   /** Whether the job has its quorum, and waits for further sites. */
   static boolean mayGoOn(JobView view) {
-    return Objects.toString(view.reason(), "").endsWith(NeededSites.advice(view.job()));
+    return view.waitKind() == JobView.Wait.OPTIONAL;
   }
 
   /** The one cause that holds a job up, and what would help. Empty if there is none. */
@@ -68,9 +64,14 @@ final class JobWaits {
         : Optional.of(new Sheet.Prose(title, Sheet.Look.WARN, missing));
   }
 
+  /** Whether the reason is that of a secure sum, which is a sentence of its own. */
+  private static boolean isOpening(JobStatus status) {
+    return status.reason() != null && "opening".equals(status.phase());
+  }
+
   private static List<String> running(JobStatus status) {
     String reason = Objects.toString(status.reason(), "");
-    if (!reason.isEmpty() && "opening".equals(status.phase())) {
+    if (isOpening(status)) {
       return List.of("Secure aggregation is revealing the sum: " + reason);
     }
     return reason.isEmpty() ? List.of() : List.of("The job " + reason + ".");
@@ -108,7 +109,8 @@ final class JobWaits {
         Objects.requireNonNullElse(
             view.reason(), Objects.toString(status.reason(), "waits for sites"));
     List<String> paragraphs = new ArrayList<>();
-    paragraphs.add(cause.startsWith("waits") ? "The job " + cause + "." : cause);
+    boolean isClause = view.reason() == null ? !isOpening(status) : view.waitKind() != null;
+    paragraphs.add(isClause ? "The job " + cause + "." : cause);
     paragraphs.addAll(missing(view, cause));
     if (!mayGoOn(view)) {
       paragraphs.add(outlook(status));
@@ -121,7 +123,7 @@ final class JobWaits {
     if (view.missingSites() == null) {
       return List.of();
     }
-    List<String> named = NAMED.matcher(said).results().map(site -> site.group(1)).toList();
+    List<String> named = Attendance.namedIn(said);
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     new TreeMap<>(view.missingSites())
         .forEach((site, reason) -> {

@@ -86,11 +86,6 @@ public final class NeededSites {
             });
   }
 
-  /** Ends the cause of every such wait. */
-  public static String advice(String job) {
-    return "or on `tributary job resume " + job + "`";
-  }
-
   boolean mayWait() {
     return patient || awaitsAnswers;
   }
@@ -143,7 +138,7 @@ public final class NeededSites {
         .map(why -> why + ". The job stops waiting at   " + end.truncatedTo(ChronoUnit.SECONDS))
         .or(() ->
             postponed.map(who -> who + ". It starts without them after round.start-wait-millis"))
-        .map(text -> "waits for " + text + ", " + advice(job.name()));
+        .map(text -> "waits for " + text + ", or on `tributary job resume " + job.name() + "`");
   }
 
   /** Its last answer stands while a site is asked again, as after a restart. */

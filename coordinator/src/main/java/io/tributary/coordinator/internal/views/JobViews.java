@@ -137,7 +137,8 @@ public final class JobViews {
         sites.missing().isEmpty() ? null : sites.missing(),
         row.isStranded() ? true : null,
         null,
-        row.spec().study());
+        row.spec().study(),
+        null);
   }
 
   /** Adds the notes and contributors to a job's view and status. */

@@ -83,6 +83,7 @@ class JobOverviewTest {
             null,
             null,
             null,
+            null,
             null));
   }
 

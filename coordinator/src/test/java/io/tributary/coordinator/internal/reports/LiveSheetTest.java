@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.Measure;
 import io.tributary.common.page.LargeChart;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.store.Json;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.JobStatus;
@@ -79,6 +80,7 @@ class LiveSheetTest {
             model,
             null,
             "",
+            null,
             null,
             null,
             null,
@@ -157,6 +159,10 @@ class LiveSheetTest {
   }
 
   private static Sheet withoutSouth(String state, String reason, Boolean waits) {
+    return withoutSouth(state, reason, waits, null);
+  }
+
+  private static Sheet withoutSouth(String state, String reason, Boolean waits, JobView.Wait kind) {
     JobView view =
         new JobView(
             "t",
@@ -174,7 +180,8 @@ class LiveSheetTest {
             Map.of("south", "away"),
             waits,
             null,
-            null);
+            null,
+            kind);
     JobStatus status =
         new JobStatus(
             "t",
@@ -203,6 +210,28 @@ class LiveSheetTest {
     assertThat(sheet.sections().get(0).markdown()).contains("Round 3 of 300, waiting");
     assertThat(sheet.sections().get(1).markdown()).contains("south: away");
     assertThat(sheet.markdown()).containsOnlyOnce("1 more site").doesNotContain("west");
+  }
+
+  @Test
+  void onlyAJobWithItsQuorumMayGoOnWithoutTheOthers() {
+    String reason = "waits for south: away";
+    Sheet optional = withoutSouth("running", reason, true, JobView.Wait.OPTIONAL);
+    Sheet needed = withoutSouth("running", reason, true, JobView.Wait.NEEDED);
+    assertThat(optional.html()).contains("data-verb='go-on'").doesNotContain("goes on by itself");
+    assertThat(needed.html()).doesNotContain("data-verb='go-on'").contains("goes on by itself");
+    assertThat(needed.sections().get(1).markdown())
+        .contains("The job waits for south: away.")
+        .containsOnlyOnce("south");
+    assertThat(withoutSouth("running", "asks its sites", true).markdown())
+        .contains("\nasks its sites\n");
+  }
+
+  @Test
+  void theKindOfAWaitIsNotInTheJson() throws Exception {
+    JobView view = Kinds.create(JobView.class, Map.of("round", 1, "rounds", 2));
+    String json = Json.of(Kinds.with(view, "wait-kind", JobView.Wait.OPTIONAL));
+    assertThat(json).isEqualTo("{\"round\":1,\"rounds\":2}");
+    assertThat(Json.MAPPER.readValue(json, JobView.class)).isEqualTo(view);
   }
 
   @Test
