@@ -14,7 +14,6 @@ import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.FeedForwardRules;
 import io.tributary.common.model.HeadRules;
@@ -304,7 +303,7 @@ class FineTuningDefaultsTest {
             CLASSES + ", server: {optimizer: momentum}",
             CLASSES + ", update: {encoding: int8}",
             CLASSES + ", local: {steps: 3, head: solved}")) {
-      assertThat(Exchanges.areIn(job("", keys))).as(keys).isTrue();
+      assertThat(job("", keys).method().solvesHead()).as(keys).isTrue();
     }
     for (String keys :
         List.of(

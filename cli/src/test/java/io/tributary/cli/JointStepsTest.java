@@ -11,6 +11,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,7 +86,7 @@ class JointStepsTest {
       })
   void aJobTakesJointStepsUnlessItStatesKeysOfLocalOnes(String keys, boolean joint)
       throws IOException {
-    assertThat(JointSteps.areIn(job(OWN + ", " + keys))).isEqualTo(joint);
+    assertThat(job(OWN + ", " + keys).method() == Method.JOINT_STEPS).isEqualTo(joint);
   }
 
   @ParameterizedTest

@@ -56,7 +56,7 @@ public record AnalysisExplanation(
         rules.method().toString(),
         rules.columnNames(),
         job.rounds(),
-        job.updateBytes(),
+        job.sizes().updateBytes(),
         Analyses.of(AnalysisProgram.plan(job)).releases().stream()
             .filter(each -> each.numbers() > 0)
             .map(each -> new Sums(each.when(), each.what(), each.numbers()))

@@ -82,7 +82,7 @@ public final class SharedMemory {
    * refuse it.
    */
   public static LocalPlan plan(SiteName site, JobSpec job, LocalTrainer trainer) {
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return SiteAnalysis.PLAN;
     }
     if (!job.protectsRecords()) {

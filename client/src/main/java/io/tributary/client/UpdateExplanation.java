@@ -24,8 +24,8 @@ import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.algorithm.UpdateEncoding;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.internal.ValidationJob;
@@ -173,7 +173,7 @@ public record UpdateExplanation(
         "the rows of a table, and this site's own names of columns and values, but for the labels and common values that its steward or its policy sends",
         "the texts, and any part, name or path of them",
         "images, the names of their files, and DICOM tags",
-        Trait.ENCODES_RECORDS.holdsFor(job) || JointSteps.areIn(job)
+        Trait.ENCODES_RECORDS.holdsFor(job) || job.method() == Method.JOINT_STEPS
             ? "optimizer state; and gradients, activations and losses, except in the sums above"
             : "gradients, optimizer state, activations and single losses",
         "metrics that the job does not declare",
@@ -215,7 +215,7 @@ public record UpdateExplanation(
         .ifPresent(why -> {
           throw new TaskRefusedException(why);
         });
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return ofAnalysis(identity, config, trainer, job, limits);
     }
     SitePolicy policy = config.policy();
@@ -326,7 +326,7 @@ public record UpdateExplanation(
             : "members: %s; %d of them open a sum"
                 .formatted(String.join(", ", members), Members.threshold(members.size(), job)),
         "members learn the names of the contributors",
-        job.analysis() == null && !Trait.POOLED_CELLS.holdsFor(job)
+        !job.method().isAnalysis() && !Trait.POOLED_CELLS.holdsFor(job)
             ? "weight, metrics and evaluations are not masked"
             : "a refusal is not masked",
         "aggregation.max-share and aggregation.max-norm-ratio are off: nobody sees a site that"
@@ -412,7 +412,7 @@ public record UpdateExplanation(
     UpdateEncoding encoding = job.update().encoding();
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
-    boolean joint = JointSteps.areIn(job);
+    boolean joint = job.method() == Method.JOINT_STEPS;
     boolean updates = !Trait.SINGLE_PASS.holdsFor(job) && !ValidationJob.isOne(job);
     return new UpdateExplanation(
         site.value(),
@@ -428,12 +428,12 @@ public record UpdateExplanation(
                         ? (long) t.size() * MaskFormat.VALUE_BYTES
                         : Math.round(t.size() * bytesPerValue)))
             .toList(),
-        updates ? job.updateBytes() : 0,
+        updates ? job.sizes().updateBytes() : 0,
         joint
             ? ExplanationText.GRADIENT_SUM
             : job.masksUpdates() ? "as a masked whole number of 40 bits" : encoding.describe(),
         terms.chunkBytes(),
-        updates ? (job.updateBytes() - 1) / terms.chunkBytes() + 1 : 0,
+        updates ? (job.sizes().updateBytes() - 1) / terms.chunkBytes() + 1 : 0,
         updates ? terms.transformations() : List.of(),
         plan.exampleCount(),
         terms.weight(),

@@ -133,7 +133,7 @@ public final class NextSteps {
 
   private static List<String> useTrees(JobSpec job, Path models) {
     String model = " --model " + word(shown(models));
-    return job.analysis() == null || job.analysis().trees() == null
+    return !job.method().isAnalysis() || job.analysis().trees() == null
         ? List.of()
         : List.of(
             "predict" + model + " --data new.csv --out answers.csv",

@@ -18,6 +18,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
@@ -217,7 +218,7 @@ public final class PrivacyCommand extends Noun {
                     found.steps(),
                     found.rate(),
                     (float) found.noise(),
-                    Exchanges.areNoisy(stated)
+                    stated.method() == Method.NOISY_HEAD
                             && Exchanges.shareNoiseSafely(stated)
                             && !found.refutes()
                         ? " from each site that shares it. This audits the epsilon with trust"
@@ -226,7 +227,7 @@ public final class PrivacyCommand extends Noun {
                     "Of %d guesses, %d were right.%s%n",
                     EpsilonAudit.GUESSES,
                     found.right(),
-                    Exchanges.areNoisy(stated) && found.rate() == 1
+                    stated.method() == Method.NOISY_HEAD && found.rate() == 1
                         ? ""
                         : " Guessing from the job's public seed got "
                             + found.rightBySeed()
@@ -267,7 +268,7 @@ public final class PrivacyCommand extends Noun {
                             "auditing: step",
                             done,
                             (long) stated.rounds() * stated.local().steps()));
-        if (ofSteps.refutes() || !Exchanges.areNoisy(stated)) {
+        if (ofSteps.refutes() || stated.method() != Method.NOISY_HEAD) {
           return ofSteps;
         }
       }

@@ -1,7 +1,7 @@
 package io.tributary.cli.progress;
 
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.AdminClient;
@@ -247,7 +247,7 @@ public final class JobLine {
 
   /** Says which job it follows. Sites count a joint step's progress in records. */
   public void follows(JobSpec job) {
-    countsRecords = JointSteps.areIn(job);
+    countsRecords = job.method() == Method.JOINT_STEPS;
   }
 
   private static String connected(List<String> sites, int wanted) {

@@ -68,7 +68,7 @@ final class RunPrinter implements RunListener {
   @Override
   public SimulationListener begins(SimulationOptions options) {
     JobSpec job = options.job();
-    if (job.analysis() != null && options.data() instanceof TableRows rows) {
+    if (job.method().isAnalysis() && options.data() instanceof TableRows rows) {
       RepeatedIds.inAnalysis(rows.table(), job.analysis().method()).forEach(this::warning);
     }
     if (job.data().features() != null
@@ -123,7 +123,7 @@ final class RunPrinter implements RunListener {
     outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
 
     ending.outcome(job.name(), result.outcome(), result.rounds(), result.reason());
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       ending.result(
           outcome.refusals().isEmpty()
               ? "Under a real site's default policy, every site would take part."

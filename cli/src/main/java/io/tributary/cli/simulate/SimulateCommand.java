@@ -498,7 +498,7 @@ public final class SimulateCommand extends Verb {
     if (out != null) {
       more.add("The report is " + outcome.writeReport());
     }
-    if (outcome.options().job().analysis() == null) {
+    if (!outcome.options().job().method().isAnalysis()) {
       more.add(
           out == null
               ? "The model is deleted now; --out DIR keeps it."

@@ -78,7 +78,7 @@ final class BaselineTraining {
    * @param repeats how often the longer run takes each round
    */
   List<Checkpoint> best(float[] first, int repeats) {
-    if (Exchanges.areIn(job)) {
+    if (job.method().solvesHead()) {
       return solved(first);
     }
     Checkpoint usual;

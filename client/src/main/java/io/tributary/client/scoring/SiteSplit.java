@@ -13,6 +13,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
 import java.util.function.Supplier;
@@ -64,7 +65,7 @@ public final class SiteSplit {
             job.local(),
             "batch-size",
             Math.max(1, Math.min(job.local().batchSize(), split.training().length)));
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       int records = split.training().length;
       local = JointSteps.inSmallSteps(job).local();
       local =

@@ -88,6 +88,6 @@ class CombinationTest {
         .hasSize(4)
         .allMatch(name -> name.matches("layer\\.1\\..*norm.*"));
     assertThat(job.sizes().updateBytes())
-        .isEqualTo(job("").updateBytes() - 4L * job.ownLayout().trainableCount());
+        .isEqualTo(job("").sizes().updateBytes() - 4L * job.ownLayout().trainableCount());
   }
 }

@@ -4,6 +4,7 @@ import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.internal.ShownState;
 import io.tributary.common.program.RoundProgram;
@@ -227,7 +228,7 @@ public final class BestRound {
   private Optional<String> adviceOn(AnswerShares shares) {
     if (shares.warnings().isEmpty() || job.rounds() == 0 || job.model().base() == null) {
       return Optional.empty();
-    } else if (job.schedule() != null) {
+    } else if (job.method() == Method.BALANCED_ROUNDS) {
       return Optional.of(
           "To give a small site more steps, raise schedule.min-steps from %d."
               .formatted(job.schedule().minSteps()));
@@ -298,7 +299,7 @@ public final class BestRound {
             ? ". The job kept the best model."
             : job.local() != null && job.local().classWeights() != null
                 ? ". That loss ignores the class weights, so the job kept the last model."
-                : job.schedule() != null
+                : job.method() == Method.BALANCED_ROUNDS
                     ? ". The job kept the last model, which usually generates better answers."
                     : ". The job kept the last model; with `keep: best` it keeps the best.");
   }

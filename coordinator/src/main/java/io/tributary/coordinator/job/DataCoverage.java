@@ -9,6 +9,7 @@ import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
@@ -106,7 +107,7 @@ public final class DataCoverage {
 
   /** An external trainer draws its own batches. */
   private boolean applies() {
-    return job.rounds() > 0 && job.analysis() == null && job.model().external() == null;
+    return job.rounds() > 0 && !job.method().isAnalysis() && job.model().external() == null;
   }
 
   /** Says what a fine-tuning job will read, or any job that will leave examples unread. */
@@ -206,7 +207,7 @@ public final class DataCoverage {
 
   private String rule() {
     LocalTraining local = job.local();
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       return String.format(
           Locale.ROOT,
           "Each round is one step, which reads up to about %,d examples of all sites together.",

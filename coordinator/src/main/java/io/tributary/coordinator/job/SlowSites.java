@@ -85,7 +85,7 @@ final class SlowSites {
             Attendance.listed(late),
             context.job().name(),
             deadline.key(),
-            deadline == Timeout.DEADLINE && context.spec().analysis() == null
+            deadline == Timeout.DEADLINE && !context.spec().method().isAnalysis()
                 ? " --from-head"
                 : "");
   }

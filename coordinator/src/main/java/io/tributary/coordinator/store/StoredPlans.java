@@ -11,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
@@ -139,7 +140,7 @@ public final class StoredPlans {
    */
   public boolean hasRuleForProse(JobRow row) {
     JobSpec job = row.spec();
-    return job.schedule() == null
+    return job.method() != Method.BALANCED_ROUNDS
         && BalancedRounds.wereIn(job)
         && read(row.runId() + ".stated")
             .map(json -> ConfigReader.readJson(json, JsonNode.class, "the stated keys"))

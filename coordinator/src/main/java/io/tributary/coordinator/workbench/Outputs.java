@@ -42,7 +42,7 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
     if (job.models() == null || spec.asksStatistics()) {
       return new Outputs(REPORTS, null, null);
     }
-    if (spec.analysis() != null) {
+    if (spec.method().isAnalysis()) {
       boolean trees = spec.analysis().trees() != null;
       return AnalysisState.in(new ModelDirectory(Path.of(job.models())))
           .flatMap(AnalysisState::model)

@@ -26,7 +26,7 @@ class UploadFactsTest {
   private static Optional<String> violation(
       Manifest manifest, long weight, Map<String, Double> metrics) {
     return new UploadStore.UploadFacts(manifest, weight, metrics, "")
-        .violation(JOB, JOB.updateBytes(), UploadStore.Content.VALUES);
+        .violation(JOB, JOB.sizes().updateBytes(), UploadStore.Content.VALUES);
   }
 
   @Test

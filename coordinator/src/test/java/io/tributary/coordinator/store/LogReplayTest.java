@@ -141,7 +141,7 @@ class LogReplayTest {
     float[] values = new float[Samples.values()];
     Arrays.fill(values, value);
     ByteBuffer update =
-        ByteBuffer.allocate((int) run.spec().updateBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.allocate((int) run.spec().sizes().updateBytes()).order(ByteOrder.LITTLE_ENDIAN);
     ((BlockEncoding) encoding).put(values, 0, values.length, update);
     if (update.hasRemaining()) {
       update.putDouble(1);

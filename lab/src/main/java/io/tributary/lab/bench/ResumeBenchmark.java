@@ -63,7 +63,7 @@ public final class ResumeBenchmark {
   public static Result run(Path directory, long parameters, int cuts, long seed)
       throws IOException {
     JobSpec job = BenchJobs.oneRound(parameters, 1);
-    long updateBytes = job.updateBytes();
+    long updateBytes = job.sizes().updateBytes();
     int port = LoopbackPort.free();
     FederationHome home =
         FederationHome.create(

@@ -6,12 +6,12 @@ import io.tributary.cli.Distribution;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.TrainedModel;
 import io.tributary.common.algorithm.Momentum;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.scores.RightAnswers;
@@ -304,7 +304,7 @@ public final class JobComparison {
                         round -> job.local().learningRate(classifies ? 1 : round, job.rounds()))
                     .toList(),
                 "balanced",
-                BalancedRounds.areIn(job),
+                job.method() == Method.BALANCED_ROUNDS,
                 "training",
                 material.holdsConversations()
                     ? Example.each(job, source.training(0, 0))

@@ -36,7 +36,7 @@ record SwarmMeasures(
 
   SwarmResult result() {
     int clients = job.round().cohort();
-    long updateBytes = job.updateBytes();
+    long updateBytes = job.sizes().updateBytes();
     double roundMegabytes = clients * updateBytes / 1e6;
     List<Double> cpuSeconds = cpuSeconds();
     MachineLimits limits = before.smaller(after);
@@ -90,7 +90,7 @@ record SwarmMeasures(
 
   private double cpuSecondsPerGigabyte(
       Function<RoundTimes, RoundTimes.Moment> from, Function<RoundTimes, RoundTimes.Moment> to) {
-    double roundGigabytes = job.round().cohort() * job.updateBytes() / 1e9;
+    double roundGigabytes = job.round().cohort() * job.sizes().updateBytes() / 1e9;
     return Median.of(
         times.stream()
             .map(round -> from.apply(round).cpuSecondsUntil(to.apply(round)) / roundGigabytes)

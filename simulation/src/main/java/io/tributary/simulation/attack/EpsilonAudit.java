@@ -4,6 +4,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
@@ -89,7 +90,7 @@ public final class EpsilonAudit {
                 (int) Math.max(1, Math.round(CANARIES * JointSteps.drawnRate(job, CANARIES))))
             .steps(job.local().steps())
             .build();
-    this.joint = JointSteps.areIn(job);
+    this.joint = job.method() == Method.JOINT_STEPS;
     this.job = job.withLocal(plain); // so that each step shows its sum
     this.layout = Layout.builder().add("sum", new Initializer.Zeros(), values).build();
     for (int canary = 0; canary < CANARIES; canary++) {

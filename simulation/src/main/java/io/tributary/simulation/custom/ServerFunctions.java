@@ -4,12 +4,12 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.ServerRules;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ public record ServerFunctions(
   public JobSpec into(JobSpec job, StatedJob stated) {
     refuse(Custom.isIn(job.aggregation(), job.server()), Custom.ONLY_SIMULATED);
     refuse(
-        job.analysis() != null,
+        job.method().isAnalysis(),
         "an analysis has no updates: leave out your functions, such as aggregate= and on_round=");
     refuse(
         seeUpdates() && job.masksUpdates(),
@@ -74,7 +74,8 @@ public record ServerFunctions(
               + ", which weighs the updates itself: leave one of them out");
       refuse(
           !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED).contains(job.aggregation())
-              && !((stated.isCopy() || !stated.states("aggregation")) && BalancedRounds.areIn(job)),
+              && !((stated.isCopy() || !stated.states("aggregation"))
+                  && job.method() == Method.BALANCED_ROUNDS),
           "the job states aggregation, and aggregate= would replace it: leave one of them out");
       named = named.withAggregation(new AggregationRules(new Custom(aggregate)));
     }

@@ -81,7 +81,7 @@ final class JoinedReading {
       return Optional.empty();
     }
     // Among the files of all sites, a key that one of them never has is only a missing value.
-    Table own = Table.read(simulated, DataLimits.standard(), job.analysis() != null);
+    Table own = Table.read(simulated, DataLimits.standard(), job.method().isAnalysis());
     List<String> absent =
         job.modelConfig() instanceof TableConfig model
             ? new TableReading(own, IntStream.empty(), model).missingColumns()

@@ -81,10 +81,10 @@ public record RunOutcome(
       }
       json.put("testMetrics", test.scored().metrics());
     }
-    if (options.job().analysis() != null) {
+    if (options.job().method().isAnalysis()) {
       json.put("defaultPolicyRefusals", refusals);
     }
-    if (options.job().analysis() != null || !warnings.isEmpty()) {
+    if (options.job().method().isAnalysis() || !warnings.isEmpty()) {
       json.put("warnings", warnings);
     }
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
@@ -115,7 +115,7 @@ public record RunOutcome(
 
   /** The result, if the job is a completed analysis. */
   public Optional<AnalysisReport> analysis() {
-    return options.job().analysis() != null && result.isCompleted()
+    return options.job().method().isAnalysis() && result.isCompleted()
         ? AnalysisReport.in(model)
         : Optional.empty();
   }

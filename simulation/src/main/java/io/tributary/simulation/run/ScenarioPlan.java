@@ -8,7 +8,6 @@ import io.tributary.client.internal.consent.ToldLimits;
 import io.tributary.client.internal.task.CheckAnswers;
 import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.algorithm.Custom;
-import io.tributary.common.base.BalancedRounds;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.base.Submission;
 import io.tributary.common.config.ConfigReader;
@@ -16,6 +15,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.PooledState;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.program.Trait;
@@ -300,7 +300,7 @@ record ScenarioPlan(
   private void refused(JobSpec job, String why) {
     if (scenario.policy != null) {
       throw UserErrorException.refused(why + ". Change the job, or --policy");
-    } else if (job.analysis() == null) { // an analysis names each broken rule by itself
+    } else if (!job.method().isAnalysis()) { // an analysis names each broken rule by itself
       warn.accept(why + ". The simulation goes on without their policy");
     }
   }
@@ -347,7 +347,7 @@ record ScenarioPlan(
 
   private JobSpec fitted(JobSpec job, StatedJob stated) {
     return SimulationRules.fit(
-        BalancedRounds.areIn(job) && !stated.states("server")
+        job.method() == Method.BALANCED_ROUNDS && !stated.states("server")
             ? SimulationRules.fitBalanced(
                 job, stated, data.sites(), scenario.dropout, scenario.cohort)
             : job,

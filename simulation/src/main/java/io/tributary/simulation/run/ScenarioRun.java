@@ -230,7 +230,7 @@ public final class ScenarioRun {
     if (scenario.compare) {
       BaselineRuns.requirePossible(options);
     }
-    boolean isAnalysis = options.job().analysis() != null;
+    boolean isAnalysis = options.job().method().isAnalysis();
     TreesTestSet ofTrees =
         scenario.test == null || !isAnalysis
             ? null

@@ -71,7 +71,7 @@ final class ClusterDriver implements RemoteSum {
   static void requireFit(SimulationOptions options) {
     Aggregator rule = options.job().aggregator();
     String why = null;
-    if (options.job().analysis() != null) {
+    if (options.job().method().isAnalysis()) {
       why = "an analysis only adds, and needs no cluster";
     } else if (!(rule instanceof WeightedMean
         || rule instanceof UnweightedMean

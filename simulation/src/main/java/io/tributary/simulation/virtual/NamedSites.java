@@ -33,7 +33,7 @@ public final class NamedSites {
             .formatted(OneLine.of(String.join(", ", missing)), here.size()));
     Map<String, Object> keys = Kinds.parameters(withoutDataset(job));
     keys.remove("sites");
-    if (job.analysis() != null && job.analysis().sites() != null) {
+    if (job.method().isAnalysis() && job.analysis().sites() != null) {
       keys.put("analysis", Kinds.with(job.analysis(), "sites", null));
     }
     List<String> members = job.privacy() == null ? null : job.privacy().members();

@@ -50,7 +50,7 @@ public final class SimulationRules {
     if (job.sites() != null) {
       sites = Math.min(sites, job.sites().size());
     }
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       if (rounds != null
           || (cohort != null && cohort != sites)
           || (quorum != null && quorum != sites)) {

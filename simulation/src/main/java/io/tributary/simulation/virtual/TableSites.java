@@ -39,7 +39,7 @@ public record TableSites(SortedMap<String, TableRows> parts) implements Simulate
   @Override
   public TableSites forRun(JobSpec job, Partition partition, Path out, Consumer<String> warnings) {
     for (TableRows part : parts.values()) {
-      if (job.analysis() != null) {
+      if (job.method().isAnalysis()) {
         AnalysisTableCheck.require(job, part.table(), part.all().rows().toArray(), warnings);
       } else {
         part.checkBeforePlan(job);
@@ -65,7 +65,7 @@ public record TableSites(SortedMap<String, TableRows> parts) implements Simulate
   @Override
   public List<DataProblem> warnings(SimulationOptions options) {
     List<DataProblem> problems = new ArrayList<>(TableRows.checkAfterPlan(options, false));
-    if (options.job().analysis() == null) {
+    if (!options.job().method().isAnalysis()) {
       problems.addAll(SimulatedRecords.super.warnings(options));
     }
     return problems;

@@ -22,9 +22,9 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -159,7 +159,7 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
       public void progress(long done, long total) {
         control.progress(done, total);
         // A joint step counts its records.
-        if (JointSteps.areIn(fleet.job) ? done == total && done > 0 : done > 0) {
+        if (fleet.job.method() == Method.JOINT_STEPS ? done == total && done > 0 : done > 0) {
           fleet.audience.stepDone();
         }
       }

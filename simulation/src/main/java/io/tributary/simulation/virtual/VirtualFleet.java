@@ -77,7 +77,7 @@ final class VirtualFleet {
     this.audience = audience;
     this.verifier = verifier;
     this.coordinator = coordinator;
-    this.updateBytes = job.updateBytes();
+    this.updateBytes = job.sizes().updateBytes();
     this.records =
         plans.values().stream()
             .mapToLong(

@@ -83,7 +83,7 @@ class LimitedSitesTest extends Consortium {
     SitePolicy.Builder limits = SitePolicy.builder();
     switch (limit) {
       case "max-rounds" -> policyOfD = limits.maxRounds(10).build();
-      case "max-bytes" -> policyOfD = limits.maxBytes(10 * file("").updateBytes()).build();
+      case "max-bytes" -> policyOfD = limits.maxBytes(10 * file("").sizes().updateBytes()).build();
       case "jobs" -> policyOfD = limits.jobs(List.of(FileDigests.of(file("rounds: 5")))).build();
       case "models" -> policyOfD = limits.models(List.of("0".repeat(64))).build();
       case "age" -> oldD = true;

@@ -11,7 +11,6 @@ import io.tributary.client.data.Records;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.Sha256;
@@ -179,7 +178,7 @@ class NeighbouringDataTest extends Consortium {
         .anyMatch(Envelope::hasCheckAnswer)
         .anyMatch(Envelope::hasUploadOffer)
         .anyMatch(Envelope::hasCatalogue);
-    assertThat(Exchanges.areIn(row().spec()))
+    assertThat(row().spec().method().solvesHead())
         .as("a noisy head")
         .isEqualTo(!kind.job.endsWith(STEPS));
     for (int site = 1; site < SITES.size(); site++) {

@@ -7,7 +7,6 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.internal.planning.PlanView;
@@ -64,7 +63,7 @@ class RefusedSumsTest extends Consortium {
   private void assertRuns(JobSpec job, boolean solved, String... sites) {
     submit(job, 4);
     completes("job");
-    assertThat(Exchanges.areIn(row().spec())).isEqualTo(solved);
+    assertThat(row().spec().method().solvesHead()).isEqualTo(solved);
     assertThat(row().spec().data().features().get(1).values()).contains("eye");
     assertThat(trainedBy("job")).containsExactly(sites);
   }

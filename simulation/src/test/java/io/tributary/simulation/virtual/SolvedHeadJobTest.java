@@ -314,7 +314,8 @@ class SolvedHeadJobTest extends VirtualFederation {
   void aPolicyCountsTheJobsRoundsAndTheBytesOfAllExchanges() throws IOException {
     JobSpec job = job(LORA, false);
     withholdLosses();
-    policy = Kinds.with(Kinds.with(policy, "max-rounds", 2), "max-bytes", 2 * job.updateBytes());
+    policy =
+        Kinds.with(Kinds.with(policy, "max-rounds", 2), "max-bytes", 2 * job.sizes().updateBytes());
     assertThat(play(Kinds.with(job, "name", "large"), 4)).startsWith("FAILED");
     assertThat(logged()).contains("with the sums that solve its head");
     assertThat(said).noneMatch(Envelope::hasUploadOffer);
@@ -363,7 +364,7 @@ class SolvedHeadJobTest extends VirtualFederation {
                 edited -> Submission.of(edited.resolve(() -> 4).job()),
                 any -> {})
             .job();
-    assertThat(Exchanges.areIn(job)).isFalse();
+    assertThat(job.method().solvesHead()).isFalse();
     passes =
         (site, message) -> {
           if (message.hasTaskOffer()) {
@@ -375,8 +376,8 @@ class SolvedHeadJobTest extends VirtualFederation {
     assertThat(said)
         .filteredOn(Envelope::hasUploadOffer)
         .isNotEmpty()
-        .allMatch(
-            message -> message.getUploadOffer().getUpdate().getTotalBytes() == job.updateBytes());
+        .allMatch(message ->
+            message.getUploadOffer().getUpdate().getTotalBytes() == job.sizes().updateBytes());
   }
 
   @Test

@@ -11,9 +11,9 @@ import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
@@ -205,7 +205,7 @@ class SolvedTableJobTest extends VirtualFederation {
   void theRisksFollowACurveDespiteHugeAndMissingValues(String more, double maxError) {
     sizes.put("a", 6_000);
     complete(job(TWO, more), 3);
-    assertThat(Exchanges.areNoisy(row().spec())).isEqualTo(!more.isEmpty());
+    assertThat(row().spec().method() == Method.NOISY_HEAD).isEqualTo(!more.isEmpty());
     double error = 0;
     for (float x : new float[] {0, 1, 2, 4, Float.NaN}) {
       double risk = predict(Float.isNaN(x) ? Pieces.MISSING : x, 1)[1];
@@ -240,7 +240,7 @@ class SolvedTableJobTest extends VirtualFederation {
     leastCell = 10;
     sizes.put("c", 24);
     complete(job(TWO, "privacy: {masked: false}"), 3);
-    assertThat(Exchanges.areIn(row().spec())).isTrue();
+    assertThat(row().spec().method().solvesHead()).isTrue();
     assertThat(ledger.contributors(row().runId()))
         .map(Object::toString)
         .containsExactlyInAnyOrder("a", "b");
@@ -253,7 +253,7 @@ class SolvedTableJobTest extends VirtualFederation {
     leastCell = 10;
     sizes.put("c", 24);
     complete(job(TWO, "round: {cohort: 3}\nprivacy: {masked: false}"), 3);
-    assertThat(Exchanges.areIn(row().spec())).isFalse();
+    assertThat(row().spec().method().solvesHead()).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
     assertThat(logged()).contains("in place of solving it", "for exact sums: c.");
   }
@@ -263,7 +263,7 @@ class SolvedTableJobTest extends VirtualFederation {
     deployed = true;
     policy = SitePolicy.builder().statistics(false).build();
     complete(job(TWO, ""), 3);
-    assertThat(Exchanges.areIn(row().spec())).isFalse();
+    assertThat(row().spec().method().solvesHead()).isFalse();
     assertThat(logged()).contains("in place of solving it, because of the policy of a, b, c");
   }
 
@@ -274,8 +274,8 @@ class SolvedTableJobTest extends VirtualFederation {
     JobSpec whole = JobSpec.fromYaml(yaml(TWO, "round: {cohort: 3}"));
     complete(whole, 3);
 
-    assertThat(Exchanges.areIn(whole)).isTrue();
-    assertThat(Exchanges.areIn(row().spec())).isFalse();
+    assertThat(whole.method().solvesHead()).isTrue();
+    assertThat(row().spec().method().solvesHead()).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
   }
 
@@ -291,7 +291,7 @@ class SolvedTableJobTest extends VirtualFederation {
   void aJobThatSaysHowToTrainIsTrainedAndSaysWhy(String more, int rounds, String why) {
     StatedJob stated = StatedJob.parse(yaml(TWO, more).getBytes(StandardCharsets.UTF_8), "job");
     JobSpec job = stated.resolve(() -> 3).job();
-    assertThat(Exchanges.areIn(job)).isFalse();
+    assertThat(job.method().solvesHead()).isFalse();
     assertThat(job.rounds()).isEqualTo(rounds);
     assertThat(JobMethod.warnings(stated, job)).anyMatch(line -> line.contains(why));
   }
@@ -312,7 +312,7 @@ class SolvedTableJobTest extends VirtualFederation {
         4);
     assertThat(time.runUntil(() -> row().state() != JobState.QUEUED)).isTrue();
 
-    assertThat(Exchanges.areIn(row().spec())).isTrue();
+    assertThat(row().spec().method().solvesHead()).isTrue();
     assertThat(logged()).doesNotContain("in place of solving it");
   }
 
@@ -331,7 +331,7 @@ class SolvedTableJobTest extends VirtualFederation {
     complete(Kinds.with(plain, "data", data), 5);
 
     assertThat(row().spec().data()).isEqualTo(data);
-    assertThat(Exchanges.areIn(row().spec())).isEqualTo(exactSums);
+    assertThat(row().spec().method().solvesHead()).isEqualTo(exactSums);
     assertThat(ledger.contributors(row().runId())).hasSize(5);
   }
 }

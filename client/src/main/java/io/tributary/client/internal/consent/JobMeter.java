@@ -149,7 +149,9 @@ public final class JobMeter {
         policy.maxBytes() == null
             ? Long.MAX_VALUE
             : (policy.maxBytes()
-                    - (Trait.LOCAL_STEPS.holdsFor(job) ? job.rounds() * job.updateBytes() : 0))
+                    - (Trait.LOCAL_STEPS.holdsFor(job)
+                        ? job.rounds() * job.sizes().updateBytes()
+                        : 0))
                 / sums.maxBytes();
     return sums.payload().hasNoise() ? Math.min(2L * sums.maxCount(), affordable) : sums.maxCount();
   }

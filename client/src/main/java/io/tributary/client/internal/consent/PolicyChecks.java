@@ -74,7 +74,7 @@ public final class PolicyChecks {
   }
 
   public static Stream<String> columnsOf(JobSpec job) {
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return job.analysis().columnNames().stream();
     }
     if (job.asksStatistics()) {

@@ -8,6 +8,7 @@ import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.job.internal.JobClasses;
@@ -49,7 +50,7 @@ public final class ReviewOpening {
         "Data set",
         Objects.toString(
             job.dataset(),
-            job.analysis() != null || job.asksStatistics() || job.model().external() == null
+            job.method().isAnalysis() || job.asksStatistics() || job.model().external() == null
                 ? "This site's default data set."
                 : "The data that this site gives its own trainer."));
     facts.put(
@@ -122,13 +123,15 @@ public final class ReviewOpening {
       case ROUGH_SIZE -> TunedDefaults.followsData(job);
       // The answer may have turned this job's balanced rounds into others.
       case PROSE ->
-          job.schedule() == null
+          job.method() != Method.BALANCED_ROUNDS
               && TunedDefaults.followsData(job)
               && job.objective() == Objective.LANGUAGE_MODEL;
       case LABELS ->
-          job.analysis() == null && !job.asksStatistics() && !new JobClasses(job).names().isEmpty();
+          !job.method().isAnalysis()
+              && !job.asksStatistics()
+              && !new JobClasses(job).names().isEmpty();
       case SEED ->
-          job.analysis() == null && !job.asksStatistics() && job.model().external() != null;
+          !job.method().isAnalysis() && !job.asksStatistics() && job.model().external() != null;
       default -> true;
     };
   }
@@ -137,7 +140,7 @@ public final class ReviewOpening {
     if (job.asksStatistics()) {
       return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
     }
-    boolean compared = job.analysis() != null || Trait.EXACT_TABLE_MODEL.holdsFor(job);
+    boolean compared = job.method().isAnalysis() || Trait.EXACT_TABLE_MODEL.holdsFor(job);
     return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Other patients who come or go do not reliably hide that person: only noise does. Take the records out, and accept the next job only with differential privacy."
         .formatted(
             compared

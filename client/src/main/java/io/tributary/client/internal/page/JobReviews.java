@@ -189,7 +189,7 @@ final class JobReviews {
     if (!job.masksUpdates()) {
       return Cell.of("no: the coordinator sees what this site sends", Look.WARN);
     }
-    return job.analysis() != null && job.analysis().showsSites()
+    return job.method().isAnalysis() && job.analysis().showsSites()
         ? Cell.of("yes, but the job asks for figures of each site", Look.WARN)
         : Cell.of("in a sum of at least " + job.round().quorum() + " sites", Look.GOOD);
   }

@@ -9,6 +9,7 @@ import io.tributary.common.exchange.JobNoise;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
@@ -31,7 +32,7 @@ public final class NoisePlan {
   public static SpendFile.Plan of(JobSpec job, String jobDigest, double rate, SiteBudget budget) {
     PrivacyRules rules = job.privacy();
     long steps = (long) job.rounds() * job.local().steps();
-    SpendFile.Sums sums = Exchanges.areNoisy(job) ? sums(job, budget) : null;
+    SpendFile.Sums sums = job.method() == Method.NOISY_HEAD ? sums(job, budget) : null;
     double sigma =
         sums == null
             ? drawable(least(rules, budget, rate, steps), job)

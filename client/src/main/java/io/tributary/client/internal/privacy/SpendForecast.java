@@ -6,9 +6,9 @@ import io.tributary.client.internal.privacy.SpendAccount.Statement;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.PrivateOutlook;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.Trait;
@@ -117,7 +117,7 @@ record SpendForecast(
               plan.sums().schedule().unitsIn(plan.length()),
               plan.sums().sigma()));
     }
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       lines.add(
           String.format(
               Locale.ROOT,

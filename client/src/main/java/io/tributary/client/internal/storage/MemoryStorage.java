@@ -198,7 +198,7 @@ public final class MemoryStorage implements ClientStorage {
             Math.toIntExact(
                 (order.stage().isExchange()
                         ? order.step().bytes()
-                        : order.terms().job().updateBytes())
+                        : order.terms().job().sizes().updateBytes())
                     + (order.masking() == null ? 0 : order.masking().members().trailerBytes())));
     content.writeTo(out);
     return ready(order, out.whole(), metrics);

@@ -104,7 +104,9 @@ public final class DataChecks {
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(DataChecks::refuseFor);
       JobSpec here =
-          job.rounds() == 0 || job.analysis() != null ? job : TrainingChoices.chosen(training, job);
+          job.rounds() == 0 || job.method().isAnalysis()
+              ? job
+              : TrainingChoices.chosen(training, job);
       // Until the base model brings its tokenizer, an epoch is counted in bytes and seems too long.
       boolean stepsKnown =
           job.rounds() > 0
@@ -120,7 +122,7 @@ public final class DataChecks {
           guarded(
               here,
               () ->
-                  job.analysis() != null
+                  job.method().isAnalysis()
                       ? SiteAnalysis.check(run, job, policy, trainer, gate)
                       : gate.checkSolving(run, job, policy, trainer.check(here, steps)));
       // Two counts that differ by one tell of one person.

@@ -68,7 +68,8 @@ final class LocalRound implements Algorithm.Site {
     int count = layout.parameterCount();
     this.weights = offered.length == count ? offered : Arrays.copyOf(offered, count);
     this.serverVector =
-        Arrays.copyOfRange(offered, count, count + (int) (job.sentVectorBytes() / Float.BYTES));
+        Arrays.copyOfRange(
+            offered, count, count + (int) (job.sizes().sentVectorBytes() / Float.BYTES));
   }
 
   boolean mixedASeed() {

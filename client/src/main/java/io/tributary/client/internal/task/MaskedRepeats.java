@@ -85,7 +85,7 @@ final class MaskedRepeats {
 
   /** Says why the job's first task will be refused, whichever sites take part. */
   Optional<String> foreseen(JobSpec job) {
-    if (job.rounds() == 0 || job.analysis() != null || job.protectsRecords() || mayRepeat(job)) {
+    if (job.rounds() == 0 || job.method().isAnalysis() || job.protectsRecords() || mayRepeat(job)) {
       return Optional.empty();
     }
     try {

@@ -8,6 +8,7 @@ import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.training.PrivateSteps;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,7 +48,8 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
   public double[] runHere(PrivateTerms terms, float[] weights, TaskControl control) {
     JobSpec job = terms.job();
     int[][] records = stage == null ? terms.split().heldOut() : terms.split().training();
-    long total = trains() && !JointSteps.areIn(job) ? job.local().steps() : records.length;
+    long total =
+        trains() && job.method() != Method.JOINT_STEPS ? job.local().steps() : records.length;
     AtomicInteger failures = new AtomicInteger();
     BiConsumer<Integer, RuntimeException> failed =
         (row, failure) -> {
@@ -85,7 +87,7 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
       return LongStream.of(steps.evaluate(sigma, scoreSigma, progress)).asDoubleStream().toArray();
     } else if (stage.isExchange()) {
       return steps.headSums(stage, NoisySchedule.of(job).encodes(sequence), sigma, progress);
-    } else if (JointSteps.areIn(job)) {
+    } else if (job.method() == Method.JOINT_STEPS) {
       double rate = JointSteps.drawnRate(job, terms.split().training().length);
       return LongStream.of(steps.gradientSum(rate, sigma, progress)).asDoubleStream().toArray();
     }

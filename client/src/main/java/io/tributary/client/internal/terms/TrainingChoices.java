@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 
 /** Applies a site's {@link SiteTraining} to a job and to the machine. */
 public final class TrainingChoices {
@@ -50,7 +51,7 @@ public final class TrainingChoices {
     }
     LocalTraining own = job.local().withSteps(training.steps());
     // A site's own number holds even for few examples.
-    if (job.schedule() != null) {
+    if (job.method() == Method.BALANCED_ROUNDS) {
       return job.withLocal(
           own.withSiteSteps(new SiteSteps(training.steps(), training.steps(), range.minPasses())));
     }

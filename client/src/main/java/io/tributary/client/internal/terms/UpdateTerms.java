@@ -6,8 +6,8 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.algorithm.UpdateRefusedException;
 import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.tensor.TensorSpec;
@@ -59,7 +59,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
 
   /** What happens to an update on the way, one line a stage, in order. */
   public List<String> transformations() {
-    if (JointSteps.areIn(job)) {
+    if (job.method() == Method.JOINT_STEPS) {
       return List.of(
           "private: a secret sample, each record's gradient clipped, their sum rounded to whole numbers, noise added"
               + (job.masksUpdates() ? ", and hidden under a new mask" : ""));

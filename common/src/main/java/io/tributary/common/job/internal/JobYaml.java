@@ -25,9 +25,9 @@ public final class JobYaml {
   /** Returns all keys, but for an analysis's keys of training, which are fixed placeholders. */
   public static String forReading(JobSpec job) {
     return ConfigReader.toYaml(
-        !job.method().isAnalysis()
-            ? job
-            : ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job")
-                .retain(KEYS_OF_ANALYSES));
+        job.method().isAnalysis()
+            ? ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job")
+                .retain(KEYS_OF_ANALYSES)
+            : job);
   }
 }

@@ -52,7 +52,7 @@ final class JobDrafts {
     if (Trait.COUNTS_CLASSES.holdsFor(job.spec()) && job.spec().data().classes() != null) {
       comments.add("Add any new classes. Those without new records are kept.");
     }
-    boolean continues = view.modelDirectory() != null && job.spec().analysis() == null;
+    boolean continues = view.modelDirectory() != null && !job.spec().method().isAnalysis();
     if (continues) {
       histories
           .at(job, view.modelDigest())

@@ -221,7 +221,7 @@ public final class Successors {
     int done = JobRounds.done(ledger, job);
     if (head == null
         || done == 0
-        || whole.analysis() != null
+        || whole.method().isAnalysis()
         || whole.asksStatistics()
         || whole.hasOwnModels()) {
       return whole;

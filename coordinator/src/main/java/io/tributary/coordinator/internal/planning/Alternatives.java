@@ -7,6 +7,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
@@ -54,7 +55,7 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
   /** Offers the most rounds that every site's {@code max-rounds} and {@code max-bytes} allow. */
   private Optional<Plan.Alternative> withFewerRounds(JobSpec planned) {
     List<String> limited = limitedSites(planned, planned.rounds());
-    if (limited.isEmpty() || planned.analysis() != null) {
+    if (limited.isEmpty() || planned.method().isAnalysis()) {
       return Optional.empty();
     }
     int fitting = 0;
@@ -62,7 +63,7 @@ record Alternatives(Submission job, Facts facts, Function<Submission, Plan.Decid
       fitting += limitedSites(planned, fitting + step).isEmpty() ? step : 0;
     }
     Map<String, String> keys = new TreeMap<>(Map.of("rounds", Integer.toString(fitting)));
-    if (planned.schedule() != null
+    if (planned.method() == Method.BALANCED_ROUNDS
         && job.stated().filter(file -> file.states("schedule")).isEmpty()) {
       keys.put("schedule", "balanced"); // few rounds would turn it off
     }

@@ -8,6 +8,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.job.internal.keys.SiteValues;
@@ -134,7 +135,7 @@ public final class Planner {
     }
     List<Facts.Site> away = awayFrom(chosen);
     notes.attendance(answers, away);
-    if (chosen.schedule() != null && chosen.schedule().rareTokenPasses() == 1) {
+    if (chosen.method() == Method.BALANCED_ROUNDS && chosen.schedule().rareTokenPasses() == 1) {
       notes.add(PlanNote.Kind.RARE_TOKENS, List.of(), List.of(), null);
     }
     notes.conversations(chosen, answers, facts.purpose() == Facts.Purpose.PREVIEW);
@@ -213,7 +214,7 @@ public final class Planner {
    * Fits an open sample rate to all sites, or open rounds and a small site's steps to the largest.
    */
   private Submission sized(Submission job) {
-    if (job.hasOpenRate() && JointSteps.areIn(draft(job))) {
+    if (job.hasOpenRate() && draft(job).method() == Method.JOINT_STEPS) {
       return sizedIfAllowed(
           job,
           JointSteps.withRate(job.job(), JointSteps.rateFor(job.job(), askDraft(job).records())));
@@ -226,7 +227,7 @@ public final class Planner {
                     job.stated().orElseThrow(), draft(job), askDraft(job).largestSite()))
             : job;
     JobSpec draft = draft(fitted);
-    return fitted.hasOpenSteps() && draft.schedule() != null
+    return fitted.hasOpenSteps() && draft.method() == Method.BALANCED_ROUNDS
         ? sizedIfAllowed(fitted, BalancedRounds.besideLargest(draft, askDraft(fitted).sizes()))
         : fitted;
   }

@@ -52,7 +52,7 @@ public record SiteAnswer(
     if (job.modelConfig() instanceof TableConfig table) {
       table.features().forEach(feature -> columns.add(feature.name()));
       columns.add(table.label().name());
-    } else if (job.analysis() != null) {
+    } else if (job.method().isAnalysis()) {
       columns.addAll(job.analysis().columnNames());
     }
     Map<String, List<String>> values = new TreeMap<>();

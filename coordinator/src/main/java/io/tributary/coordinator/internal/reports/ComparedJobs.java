@@ -63,7 +63,7 @@ public final class ComparedJobs {
       if (view.equals(seen) && JobViews.state(view) != ShownState.RUNNING) {
         return;
       }
-      if (row.spec().analysis() != null) {
+      if (row.spec().method().isAnalysis()) {
         byMetric =
             JobScore.trees(row.spec(), view).map(ComparedJobs::learningCurve).orElse(Map.of());
       } else if (!row.spec().asksStatistics()) {
@@ -174,7 +174,7 @@ public final class ComparedJobs {
   private static Map<String, String> settings(JobSpec job) {
     ObjectNode tree = ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job");
     tree.remove(List.of("name", "purpose", "reference"));
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       tree.retain(ANALYSIS_KEYS); // its keys of training are placeholders
     }
     Map<String, String> flat = new HashMap<>();

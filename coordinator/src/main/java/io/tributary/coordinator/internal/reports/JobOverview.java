@@ -147,7 +147,7 @@ public final class JobOverview {
   }
 
   private static String kind(JobSpec job) {
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       return job.asksStatistics() ? "statistics" : Objects.toString(job.objective(), "training");
     }
     return switch (job.analysis().method()) {

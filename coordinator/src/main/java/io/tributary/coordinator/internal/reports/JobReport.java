@@ -83,7 +83,7 @@ public final class JobReport {
   /** The same with further results of a trained model, which follow its scores by site. */
   public List<Path> write(
       Map<String, Cell> about, List<Section> results, Path html, boolean replace) {
-    if (row.spec().analysis() != null) {
+    if (row.spec().method().isAnalysis()) {
       return analysis(about).write(html, replace, Map.of());
     }
     Path events =
@@ -275,7 +275,7 @@ public final class JobReport {
             history.isEmpty() ? null : history.get(0).startedAt(),
             "SHA-256 of the job",
             Cell.of(Sha256.hex(row.jobJson().toByteArray()), Look.CODE),
-            "SHA-256 of the " + (row.spec().analysis() == null ? "model" : "result"),
+            "SHA-256 of the " + (row.spec().method().isAnalysis() ? "result" : "model"),
             kept.map(record -> Cell.of(record.modelDigest(), Look.CODE)).orElse(null));
 
     origin.putAll(about);

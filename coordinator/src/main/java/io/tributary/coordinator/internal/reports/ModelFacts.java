@@ -48,7 +48,7 @@ public final class ModelFacts {
 
   private static String name(JobSpec job) {
     ModelSpec model = job.model();
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return "boosted trees";
     } else if (model.base() != null) {
       return model.base().name()

@@ -28,7 +28,7 @@ final class RoundSections {
 
   Sheet.Table table(List<Round> rounds) {
     List<Column> columns = ofScripts();
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       columns.addAll(
           columns.stream().map(Column::head).toList().indexOf("time"),
           Stream.concat(Measure.counted(job).stream(), Stream.of(Measure.TRAINING_LOSS))
@@ -41,7 +41,7 @@ final class RoundSections {
   /** Returns the table with every score. Those that scripts do not know yet come last. */
   List<Sheet.Section> inReport(List<Round> rounds) {
     List<Column> columns = ofScripts();
-    if (job.analysis() == null) {
+    if (!job.method().isAnalysis()) {
       further(job).stream().map(this::column).forEach(columns::add);
     }
     List<Sheet.Section> sections =
@@ -74,7 +74,7 @@ final class RoundSections {
                 Sheet.Cell.of(round.record().outcome(), JobFigures.look(round.record().outcome())));
     Column time = real("time", record -> time(record.seconds()));
     Column why = new Column("why it closed", round -> round.record().reason());
-    if (job.analysis() != null) {
+    if (job.method().isAnalysis()) {
       return List.of(
           new Column("round", Round::number),
           outcome,

@@ -41,11 +41,12 @@ final class JobFit {
     long updateBytes =
         remote.isPresent()
             ? RemoteSum.TICKET_BYTES
-            : job.updateBytes() + Members.mostTrailerBytes(job);
+            : job.sizes().updateBytes() + Members.mostTrailerBytes(job);
     int unusedChunkBytes =
         limits.chunkBytesFor(
             Math.max(
-                modelBytes + job.sentVectorBytes(), updateBytes)); // throws when it cannot be sent
+                modelBytes + job.sizes().sentVectorBytes(),
+                updateBytes)); // throws when it cannot be sent
     int sites = job.round().selectedSites();
     // Half of what an entry of the log can name: the rest is for sites that are replaced.
     int most =

@@ -1,6 +1,5 @@
 package io.tributary.coordinator.internal.sites;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.Caller;
 import java.util.List;
@@ -32,7 +31,7 @@ public record SiteVersion(List<String> capabilities) {
               "its client knows no named data sets: it must upgrade to studies/1"),
           new Need(
               Caller.SOLVED_HEADS,
-              Exchanges::areIn,
+              job -> job.method().solvesHead(),
               "its own trainer cannot solve a head: state local.head: trained"));
 
   /** Why the site is left out of a job. */

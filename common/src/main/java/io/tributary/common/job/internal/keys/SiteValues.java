@@ -35,7 +35,7 @@ public final class SiteValues {
   }
 
   public static String label(JobSpec job) {
-    return !job.method().isAnalysis() ? job.data().label().name() : job.analysis().outcome().name();
+    return job.method().isAnalysis() ? job.analysis().outcome().name() : job.data().label().name();
   }
 
   /** Whether a job has a category that takes values which it does not list. */
