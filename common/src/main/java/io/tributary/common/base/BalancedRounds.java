@@ -43,11 +43,6 @@ public final class BalancedRounds {
 
   private BalancedRounds() {}
 
-  /** Whether a job has the schedule. */
-  public static boolean areIn(JobSpec job) {
-    return job.method() == Method.BALANCED_ROUNDS;
-  }
-
   /**
    * Whether a stored job ran such rounds, which release 0.4.0 did without the key. Its best round
    * follows from that, and must not change.

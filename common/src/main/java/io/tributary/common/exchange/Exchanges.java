@@ -16,19 +16,9 @@ public final class Exchanges {
 
   private Exchanges() {}
 
-  /** Whether a job solves its head. */
-  public static boolean areIn(JobSpec job) {
-    return job.method().solvesHead();
-  }
-
   /** Whether a job solves a table's model from sums without noise. */
   public static boolean sumTableExactly(JobSpec job) {
     return job.method().solvesHead() && job.data().features() != null && !job.protectsRecords();
-  }
-
-  /** Whether it solves it under differential privacy. */
-  public static boolean areNoisy(JobSpec job) {
-    return job.method() == Method.NOISY_HEAD;
   }
 
   /**

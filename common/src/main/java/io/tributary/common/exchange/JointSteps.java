@@ -19,10 +19,6 @@ public final class JointSteps {
 
   private JointSteps() {}
 
-  public static boolean areIn(JobSpec job) {
-    return job.method() == Method.JOINT_STEPS;
-  }
-
   /** Returns the rate by which a site with so many training records is charged for a step. */
   public static double chargedRate(JobSpec job, long records) {
     return job.method() == Method.JOINT_STEPS ? job.local().sampleRate() : drawnRate(job, records);

@@ -428,10 +428,6 @@ public record JobSpec(
         Kinds.with(privacy == null ? new PrivacyRules(null, null, null) : privacy, "masked", true));
   }
 
-  public long updateBytes() {
-    return sizes().updateBytes();
-  }
-
   /** The model's layout in which exactly the tensors of an update are trainable. */
   public Layout updateLayout() {
     Layout layout = modelConfig().layout();
@@ -477,14 +473,6 @@ public record JobSpec(
   /** How often a site does the job's local steps in one round. */
   public int passes() {
     return needs(Need.SECOND_PASS) ? 2 : 1;
-  }
-
-  public long sentVectorBytes() {
-    return sizes().sentVectorBytes();
-  }
-
-  public long serverStateValues() {
-    return sizes().serverStateValues();
   }
 
   /** A round, from 1, as an algorithm knows it. */

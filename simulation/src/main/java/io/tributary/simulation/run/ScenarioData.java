@@ -362,9 +362,9 @@ final class ScenarioData {
 
   private TableRows rows(JobSpec job, DataSource source) {
     return new TableRows(
-        !job.method().isAnalysis()
-            ? listener.read(source)
-            : Table.read(source, DataLimits.standard(), true),
+        job.method().isAnalysis()
+            ? Table.read(source, DataLimits.standard(), true)
+            : listener.read(source),
         scenario.siteColumn,
         scenario.network == null ? null : ProgramFile.of(scenario.network),
         scenario.kind);

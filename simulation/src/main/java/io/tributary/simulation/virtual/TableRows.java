@@ -117,7 +117,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
             if (!declines && own.lacksOnlyClasses()) {
               own.understood();
             }
-            (!job.method().isAnalysis() ? own.problems() : data.columns(job.analysis()).problems())
+            (job.method().isAnalysis() ? data.columns(job.analysis()).problems() : own.problems())
                 .stream()
                     .filter(each -> ofAll || (declines && !isWarning(each)))
                     .forEach(problems::add);

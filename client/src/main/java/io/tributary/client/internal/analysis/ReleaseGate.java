@@ -214,9 +214,9 @@ public final class ReleaseGate {
   /** It names neither a count nor a column, because the coordinator hears it. */
   private static String reason(ExactRelease release) {
     return "this site's policy.refuse-similar-rows forbids rows, sites or curves that differ by only a few from those of an earlier job: ask the site, whose log names it. "
-        + (!release.job.method().isAnalysis()
-            ? "Wait for all sites or for many more rows, or train with differential privacy"
-            : "Only jobs that share analysis.complete from the first one on avoid this");
+        + (release.job.method().isAnalysis()
+            ? "Only jobs that share analysis.complete from the first one on avoid this"
+            : "Wait for all sites or for many more rows, or train with differential privacy");
   }
 
   private synchronized void tell(String run, ExactRelease release, String warning) {

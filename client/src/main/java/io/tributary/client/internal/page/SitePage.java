@@ -306,7 +306,7 @@ public final class SitePage implements PageServer.Subject {
   private Sheet.Section leaving(Optional<UpdateTerms> last) {
     Map<String, Cell> facts =
         last.map(terms ->
-                terms.job().asksStatistics() || terms.job().analysis() != null
+                terms.job().asksStatistics() || terms.job().method().isAnalysis()
                     ? facts(
                         "for job",
                         terms.job().name(),
@@ -331,7 +331,7 @@ public final class SitePage implements PageServer.Subject {
                         Trait.SINGLE_PASS.holdsFor(terms.job())
                             ? null
                             : "an update of "
-                                + terms.job().updateBytes()
+                                + terms.job().sizes().updateBytes()
                                 + " bytes, its weight "
                                 + terms.weight()
                                 + terms.job().trainingMetrics().stream()

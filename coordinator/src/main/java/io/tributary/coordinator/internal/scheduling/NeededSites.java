@@ -62,7 +62,7 @@ public final class NeededSites {
     this.clock = clock;
     this.patient =
         membership.mode() == Membership.Mode.SERVING
-            && job.spec().analysis() == null
+            && !job.spec().method().isAnalysis()
             && (ValidationJob.isOne(job.spec())
                 || stated
                     .filter(keys ->
