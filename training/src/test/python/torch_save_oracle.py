@@ -79,7 +79,7 @@ def write_models() -> None:
         for name, each in transformers.BertForPreTraining(transformers.BertConfig(**sizes)).state_dict().items()
     }
     bert = save("bert", converted, sizes, _use_new_zipfile_serialization=False)
-    model = transformers.BertForMaskedLM.from_pretrained(bert)
+    model = transformers.BertForMaskedLM.from_pretrained(bert, weights_only=False)  # or PyTorch refuses that format
     expected = {"bert": logits(model), "ids": transformers.BertTokenizer.from_pretrained(bert)("ALS also")["input_ids"]}
 
     tuned = peft.get_peft_model(model, peft.LoraConfig(r=2, target_modules=["query"], init_lora_weights=False))
