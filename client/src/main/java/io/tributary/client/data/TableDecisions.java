@@ -1,7 +1,6 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.cells.NumberStyle;
-import io.tributary.client.data.internal.files.TableFooter;
 import io.tributary.client.data.internal.tables.NumberStyles;
 import io.tributary.client.data.internal.tables.TableFiles;
 import io.tributary.common.config.Kinds;
@@ -110,8 +109,7 @@ public final class TableDecisions {
 
   /** Whether totals or notes were found. */
   boolean leavesOutRows() {
-    return warnings().stream()
-        .anyMatch(warning -> warning.message().endsWith(TableFooter.LEFT_OUT));
+    return files.foundSummary();
   }
 
   boolean dependsOnOtherRows(int column) {

@@ -62,6 +62,13 @@ class NumericTableTest {
   }
 
   @Test
+  void refusesARowOfTotalsBehindMoreWarningsThanAreKept() throws IOException {
+    String warned = "\"x,1,2\ny\",3,4\n".repeat(DataLimits.standard().maxProblems());
+    NumericSource source = source("note,a,b\n" + warned + "Total,300,400\n", "b", List.of("a"));
+    assertThatThrownBy(() -> NumericTable.read(source)).hasMessageContaining("a row of totals");
+  }
+
+  @Test
   void refusesColumnsThatAreNotThere() throws IOException {
     assertThatThrownBy(() -> NumericTable.read(source(GOOD, "sort", null)))
         .hasMessageContaining("no column sort");

@@ -47,6 +47,7 @@ public final class RowReader {
   private final DataProblems warnings;
   private final Map<Path, FileLayout> layouts = new LinkedHashMap<>();
   private BitSet numbers;
+  private boolean foundSummary;
   private String person; // of the row at hand; null if its cells are not in their places
   private Supplier<List<String>> likelyIds = List::of; // of that row
 
@@ -350,7 +351,13 @@ public final class RowReader {
       }
     }
     blanks.endFile(file);
+    foundSummary |= rows.foundSummary();
     return rows.size();
+  }
+
+  /** Whether totals or notes were found in any file, and left out. */
+  public boolean foundSummary() {
+    return foundSummary;
   }
 
   /** Cut, or filled up with empty cells. */

@@ -13,10 +13,7 @@ import java.util.regex.Pattern;
  * Gives the rows of a file without its footer: a stated number of rows, or else the totals and
  * notes at its end, and subtotals.
  */
-public final class TableFooter implements RawRow.Source {
-  public static final String LEFT_OUT =
-      " left out: to keep all rows as data, state data.footer-rows: 0 (--footer-rows 0)";
-
+final class TableFooter implements RawRow.Source {
   private static final int MOST_DETECTED_ROWS = 12;
   private static final int MOST_DETECTED_CHARS = 1 << 20;
   private static final Pattern NOTE =
@@ -32,6 +29,7 @@ public final class TableFooter implements RawRow.Source {
   private RawRow above; // the last row of data
   private boolean ended;
   private boolean broken;
+  private boolean foundSummary;
 
   /** With null for a footer that is to be detected. */
   TableFooter(RawRow.Source rows, Integer stated, int width, BiConsumer<RawRow, String> warnings) {
@@ -71,7 +69,10 @@ public final class TableFooter implements RawRow.Source {
   }
 
   private void warnLeftOut(RawRow row, String what) {
-    warnings.accept(row, what + LEFT_OUT);
+    foundSummary = true;
+    warnings.accept(
+        row,
+        what + " left out: to keep all rows as data, state data.footer-rows: 0 (--footer-rows 0)");
   }
 
   private void readAhead() throws IOException {
@@ -121,6 +122,10 @@ public final class TableFooter implements RawRow.Source {
 
   private boolean isOneText(RawRow row) {
     return width > 1 && row.extent() == 1 && !Numeral.of(Words.strip(row.cells()[0])).isNumber();
+  }
+
+  boolean foundSummary() {
+    return foundSummary;
   }
 
   /** The rows of the footer, once all others are read. */

@@ -180,6 +180,10 @@ public final class TableFiles {
     return source.format() == DataFormat.JSON_LINES || ",".equals(delimiter);
   }
 
+  public boolean foundSummary() {
+    return reader.foundSummary();
+  }
+
   public List<DataProblem> warnings() {
     return warnings.kept();
   }
