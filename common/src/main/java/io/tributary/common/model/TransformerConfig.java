@@ -271,14 +271,23 @@ public record TransformerConfig(
                 patches.tokens()));
   }
 
+  /** A job would train only the head, which has no tensor of its own. */
+  public static final class TiedHeadException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1L;
+
+    private TiedHeadException() {
+      super(
+          "model.tuning.kind is head-only but the head is the token embedding: set"
+              + " model.head.tied to false, or choose another kind of fine-tuning");
+    }
+  }
+
   private void requireTuning() {
     if (base == null) {
       Checks.absent("model.tuning.quantization", tuning.quantization(), "model.from");
     }
     if (tuning.kind() == TuningRules.Kind.HEAD_ONLY && head.languageModel() && head.tied()) {
-      throw new IllegalArgumentException(
-          "model.tuning.kind is head-only but the head is the token embedding: set"
-              + " model.head.tied to false, or choose another kind of fine-tuning");
+      throw new TiedHeadException();
     }
     if (tuning.kind() == TuningRules.Kind.BIAS_ONLY && !biases && !variant().inputBias()) {
       throw new IllegalArgumentException(

@@ -24,8 +24,6 @@ public final class ChatExamples implements RecordExamples {
   /** A context that cuts nothing. Such examples are only counted, and keep no tokens. */
   public static final int UNCUT = Integer.MAX_VALUE - 1;
 
-  private static final String RAISE_CONTEXT = "raise model.context-length";
-
   private final EncodedRecords records;
   private final int[] targetCounts;
   private final SortedMap<String, Integer> leftOut = new TreeMap<>();
@@ -40,7 +38,6 @@ public final class ChatExamples implements RecordExamples {
       ChatEncoder encoder,
       int contextLength,
       boolean lacksMemory) {
-    String advice = lacksMemory ? "give this site the memory for longer ones" : RAISE_CONTEXT;
     this.records = records;
     this.contextLength = contextLength;
     this.hashes = new int[records.count()];
@@ -50,10 +47,11 @@ public final class ChatExamples implements RecordExamples {
       hashes[i] = parts.get(0)[0];
       targetCounts[i] = parts.get(0)[1];
       if (targetCounts[i] == 0) {
-        leftOut.merge(
-            new String(parts.get(1), 0, parts.get(1).length).replace(RAISE_CONTEXT, advice),
-            1,
-            Integer::sum);
+        String why =
+            lacksMemory && new ChatExample(parts.get(2)).isCut()
+                ? noAnswerWithin(contextLength, "give this site the memory for longer ones")
+                : new String(parts.get(1), 0, parts.get(1).length);
+        leftOut.merge(why, 1, Integer::sum);
       } else if (sample.isEmpty()) {
         sample = encoder.shown(conversations.apply(i), contextLength);
       }
@@ -69,7 +67,7 @@ public final class ChatExamples implements RecordExamples {
       if (example.targetCount() == 0) {
         whyLeftOut =
             example.isCut()
-                ? "no answer begins within %d tokens: %s".formatted(contextLength, RAISE_CONTEXT)
+                ? noAnswerWithin(contextLength, "raise model.context-length")
                 : "there is no answer to learn";
       }
     } catch (IllegalArgumentException e) {
@@ -80,6 +78,10 @@ public final class ChatExamples implements RecordExamples {
         new int[] {hash, example.targetCount()},
         whyLeftOut.codePoints().toArray(),
         example.pack(contextLength != UNCUT));
+  }
+
+  private static String noAnswerWithin(int contextLength, String advice) {
+    return "no answer begins within %d tokens: %s".formatted(contextLength, advice);
   }
 
   /** Saves the tokens with the thread's run, unless that has them. */

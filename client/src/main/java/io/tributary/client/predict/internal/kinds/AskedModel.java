@@ -13,6 +13,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;
 import io.tributary.training.hub.Hub;
@@ -27,9 +28,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,11 +78,11 @@ public record AskedModel(
     try {
       return job(path, "head-only");
     } catch (UserErrorException e) {
-
-      if (!String.valueOf(e.getMessage()).contains("model.tuning.kind is head-only")) {
+      if (Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
+          .noneMatch(TransformerConfig.TiedHeadException.class::isInstance)) {
         throw e;
       }
-      return job(path, "lora"); // a tied head has no tensor of its own
+      return job(path, "lora");
     }
   }
 
