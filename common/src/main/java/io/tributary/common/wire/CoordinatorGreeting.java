@@ -112,9 +112,9 @@ record CoordinatorGreeting(
   }
 
   @Override
-  public void failed(String peer, String reason, RefusalCode refusal) {
+  public void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal) {
     strangers.add(peer, reason);
-    registrar.refused(peer, reason);
+    registrar.refused(identity, peer, reason, refusal);
   }
 
   private static List<String> capabilities(Hello hello) {

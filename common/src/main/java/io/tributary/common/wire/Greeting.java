@@ -81,11 +81,12 @@ interface Greeting {
   /**
    * The connection never opened.
    *
-   * @param peer who it was with, as far as is known
+   * @param identity null unless a certificate has proved it
+   * @param peer who it was with and where, in words
    * @param reason one line
    * @param refusal code of the refusal that ended it, whoever sent it; or null
    */
-  void failed(String peer, String reason, RefusalCode refusal);
+  void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal);
 
   /**
    * Chooses the newest version that both sides speak.

@@ -3,6 +3,7 @@ package io.tributary.common.wire;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.wire.v1.CertificateAnswer;
 import io.tributary.common.wire.v1.CertificateRequest;
+import io.tributary.common.wire.v1.RefusalCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -33,6 +34,6 @@ public interface Registrar {
     throw new ProtocolException("this coordinator issues no certificates");
   }
 
-  /** Hears of a connection that never opened. */
-  default void refused(String peer, String reason) {}
+  /** Hears of a connection that never opened. The identity and the code may be null. */
+  default void refused(PeerIdentity identity, String peer, String reason, RefusalCode code) {}
 }

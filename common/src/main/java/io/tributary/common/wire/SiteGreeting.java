@@ -82,7 +82,7 @@ record SiteGreeting(
   }
 
   @Override
-  public void failed(String peer, String reason, RefusalCode refusal) {
+  public void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal) {
     connected.completeExceptionally(new WireConnectException(peer + ": " + reason, refusal));
   }
 }

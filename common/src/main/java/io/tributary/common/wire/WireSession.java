@@ -350,7 +350,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
         LOG.error("{}: the listener failed to take the end of the connection", this, e);
       }
     } else if (!answered) {
-      greeting.failed(toString(), reason, endCode);
+      greeting.failed(peer, toString(), reason, endCode);
     }
   }
 

@@ -22,6 +22,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -301,16 +302,17 @@ public final class CertificateDesk implements Registrar, AutoCloseable {
 
   /** Once a minute for each name, and once for all who have none: anybody can knock. */
   @Override
-  public void refused(String peer, String reason) {
-    String who = peer.replaceFirst(" at \\S+$", "");
-    boolean stranger = who.equals("peer");
+  public void refused(PeerIdentity identity, String peer, String reason, RefusalCode code) {
+    boolean stranger = identity == null;
+    String site = identity instanceof PeerIdentity.Site known ? known.name().value() : null;
+    String who = site == null ? Objects.toString(identity, "peer") : "site " + site;
     untold.addAndGet(stranger ? 1 : 0);
-    if (audit.isDue(stranger ? who : who + reason.replaceFirst("(: [A-Z_]+).*", "$1"))) {
+    if (audit.isDue(stranger ? who : who + Objects.toString(code, reason))) {
       audit.note(
           stranger ? "stranger" : who,
           "was-refused",
           "site",
-          who.startsWith("site ") ? who.substring("site ".length()) : null,
+          site,
           "peer",
           peer,
           "reason",
