@@ -2,7 +2,6 @@ package io.tributary.client;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.TableColumns;
-import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.common.analysis.Verdict;
@@ -35,14 +34,14 @@ public record AnalysisExplanation(
   /** One kind of sum, and at most how many numbers it has. */
   public record Sums(String when, String what, long numbers) {}
 
-  static AnalysisExplanation of(JobSpec job, SiteAnalysis<?> here, ReleaseGate gate) {
+  static AnalysisExplanation of(JobSpec job, SiteAnalysis<?> here, Optional<String> warning) {
     AnalysisRules rules = job.analysis();
     List<String> caveats =
         new ArrayList<>(
             List.of(
                 "This is no differential privacy: a malicious coordinator can aim its questions at one row, or subtract two similar jobs.",
                 "Every site of the job gets the result, with the names of all sites."));
-    gate.caveat(here.release()).ifPresent(caveat -> caveats.add(0, caveat));
+    warning.ifPresent(caveats::addFirst);
     if (rules.poolsCells()) {
       caveats.add(
           "The coordinator sees the counts of all sites together, small ones too, and is trusted to apply a least cell of "

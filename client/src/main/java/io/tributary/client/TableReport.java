@@ -13,7 +13,6 @@ import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.client.train.internal.data.Dataset;
 import io.tributary.client.train.internal.data.Dataset.Review;
 import io.tributary.client.train.internal.data.Datasets;
@@ -142,9 +141,8 @@ public record TableReport(
       }
       DataFindings.coarseRows(job, data, site.policy().leastCell())
           .filter(rows -> rows.refusal().isEmpty())
-          .flatMap(CoarseRows::summary)
-          .ifPresent(summary ->
-              problems.add(new DataProblem(Severity.WARNING, site.data().path(), null, summary)));
+          .flatMap(rows -> rows.warning(site.data().path()))
+          .ifPresent(problems::add);
       problems.sort(Comparator.comparing(DataProblem::severity).reversed());
     }
     return new TableReport(
@@ -203,7 +201,7 @@ public record TableReport(
     }
     List<DataProblem> toMend = new ArrayList<>();
     for (DataProblem problem : problems) {
-      if (CoarseRows.onlyMerges(problem.message())) {
+      if (problem.topic() == DataProblem.Topic.MERGED_VALUES) {
         DataReport.line(out, "note: %s", problem.message());
       } else {
         toMend.add(problem);

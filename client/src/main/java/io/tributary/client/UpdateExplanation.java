@@ -1,5 +1,6 @@
 package io.tributary.client;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.tributary.client.internal.analysis.ExactRelease;
@@ -100,6 +101,8 @@ import java.util.stream.Stream;
  * @param analysis the sums of a job with an analysis; else null
  * @param headSums what leaves to solve the head, or null. If nothing else is trained, there are no
  *     tensors
+ * @param warning why this job would expose a few rows together with an earlier one, or null. JSON
+ *     has it only among the {@code masks} or the analysis's caveats
  */
 public record UpdateExplanation(
     String site,
@@ -126,7 +129,9 @@ public record UpdateExplanation(
     String modelDigest,
     Statistics statistics,
     AnalysisExplanation analysis,
-    List<String> headSums) {
+    List<String> headSums,
+    @JsonIgnore String warning) {
+  private static final String WARNING = "WARNING about this job: ";
 
   /**
    * One tensor of an update.
@@ -232,7 +237,11 @@ public record UpdateExplanation(
     ReleaseGate gate = new ReleaseGate(config.homePath());
     Consumer<ExactRelease> compare =
         release -> {
-          gate.caveat(release).ifPresent(notes::add);
+          gate.warning(release)
+              .ifPresent(why -> {
+                parts.putIfAbsent("warning", why);
+                notes.add(WARNING + why);
+              });
           gate.refusal(release).ifPresent(why -> parts.put("refusal", why));
         };
     if (job.asksStatistics()) {
@@ -277,6 +286,7 @@ public record UpdateExplanation(
                 new UpdateTerms(job, SiteAnalysis.PLAN, limits),
                 here.refusal().or(() -> gate.refusal(here.release())).orElse(null),
                 null));
+    Optional<String> warning = gate.warning(here.release());
     parts.putAll(
         Map.of(
             "tensors",
@@ -288,7 +298,8 @@ public record UpdateExplanation(
             "masks",
             masks(identity, policy, job),
             "analysis",
-            AnalysisExplanation.of(job, here, gate)));
+            AnalysisExplanation.of(job, here, warning.map(why -> WARNING + why))));
+    warning.ifPresent(why -> parts.put("warning", why));
     return Kinds.create(UpdateExplanation.class, parts);
   }
 
@@ -455,7 +466,8 @@ public record UpdateExplanation(
         RoundProgram.of(job)
             .headSums()
             .map(sums -> HeadSumsReview.sentences(job, sums))
-            .orElse(null));
+            .orElse(null),
+        null);
   }
 
   private static Message explain(Descriptor message) {

@@ -32,7 +32,6 @@ import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.internal.data.CoarseRows;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
@@ -475,8 +474,7 @@ final class ClientCommand extends Noun {
 
     private static boolean hindersExactSums(DataProblem problem) {
       return problem.severity() == DataProblem.Severity.REFUSED
-          || (problem.message().contains("policy.least-cell")
-              && !CoarseRows.onlyMerges(problem.message()));
+          || problem.topic() == DataProblem.Topic.SMALL_CLASSES;
     }
 
     private static TableReport withWarningsOnly(TableReport report) {

@@ -105,7 +105,9 @@ final class ServedLanguageModel implements ServedModel {
   }
 
   private static ObjectNode fields(ChatReply reply, boolean hasTools) {
-    ObjectNode fields = AnswerFields.of(new Prediction.Generation(reply.text(), reply.note()), "");
+    boolean cutOff = reply.ending() == ChatReply.Ending.LENGTH;
+    ObjectNode fields =
+        AnswerFields.of(new Prediction.Generation(reply.text(), cutOff, reply.note()), "");
     if (hasTools) {
       fields
           .putArray("tool_calls")

@@ -1,6 +1,7 @@
 package io.tributary.client.data;
 
 import io.tributary.client.data.internal.files.DataErrors;
+import io.tributary.client.data.internal.tables.ColumnFindings.CellNote;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ public final class TableColumns {
    * each cell that is no number, or none of its category's values.
    */
   public static List<double[]> withNotes(
-      Table table, List<AnalysisRules.Variable> inputs, ObjIntConsumer<String> notes) {
+      Table table, List<AnalysisRules.Variable> inputs, ObjIntConsumer<CellNote> notes) {
     TableReading read = readAll(table, inputs);
     IntStream.range(0, table.rows())
         .forEach(row ->

@@ -6,6 +6,7 @@ import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.ColumnConversion;
 import io.tributary.client.data.internal.tables.ColumnEntries;
 import io.tributary.client.data.internal.tables.ColumnFindings;
+import io.tributary.client.data.internal.tables.ColumnFindings.CellNote;
 import io.tributary.client.data.internal.tables.ReplacedCells;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.Feature;
@@ -303,7 +304,8 @@ public final class TableReading {
   /** What is unusual in one row, for whoever reads a prediction; empty if nothing is. */
   public String note(int row) {
     int[] cells = table.cells(row);
-    List<String> notes = new ArrayList<>(notesOnUnknown(row, "no answer"));
+    List<String> notes = new ArrayList<>();
+    notesOnUnknown(row, "no answer").forEach(note -> notes.add(note.text()));
     List<String> outside = new ArrayList<>();
     for (ColumnConversion field : fields) {
       float value = field.value(cells);
@@ -329,7 +331,7 @@ public final class TableReading {
   }
 
   /** A note on each cell of a row that is no number, or none of its category's values. */
-  List<String> notesOnUnknown(int row, String instead) {
+  List<CellNote> notesOnUnknown(int row, String instead) {
     int[] cells = table.cells(row);
     return Arrays.stream(findings)
         .flatMap(found -> found.noteOnUnknown(row, cells, instead).stream())

@@ -43,8 +43,12 @@ public sealed interface Prediction {
    */
   record Entity(String text, String label, int start, int end, double probability) {}
 
-  /** A chat model's reply, or another language model's continuation. */
-  record Generation(String text, String note) implements Prediction {}
+  /**
+   * A chat model's reply, or another language model's continuation.
+   *
+   * @param cutOff whether the limit of tokens or a full context ended it
+   */
+  record Generation(String text, boolean cutOff, String note) implements Prediction {}
 
   /** The model cannot answer this input, and the note says why. */
   record Unanswered(String note) implements Prediction {}

@@ -2,7 +2,6 @@ package io.tributary.common.analysis;
 
 import io.tributary.common.model.AnalysisRules;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * The result of an analysis that can predict for new rows. A row has a value for each input, as in
@@ -18,12 +17,9 @@ public interface FittedModel {
   /** The probability of each class, or the one number; NaN if the row has no answer. */
   double[] predict(double[] row);
 
-  /** What the reader of a prediction should know of its row. */
+  /** What the reader of a prediction should know of its row, besides missing values. */
   default List<String> notes(double[] row) {
-    return IntStream.range(0, row.length)
-        .filter(c -> Double.isNaN(row[c]))
-        .mapToObj(c -> inputs().get(c).name() + " is missing")
-        .toList();
+    return List.of();
   }
 
   /** The probabilities of two classes, from the log-odds of the second. */

@@ -1,15 +1,16 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Topic;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.program.Trait;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -25,10 +26,8 @@ public final class DataWarnings {
   /** Sites commonly lack classes, and the result names those that all of them lack. */
   private static final int MAX_ALIKE_CLASSES = 3;
 
-  private static final Pattern CLASSES = Pattern.compile("(classes (?:of the job )?that [^:]*):.*");
-
-  /** The counts of unseen or filled cells, which those of the whole table include. */
-  private static final Pattern COLUMNS = Pattern.compile("(\\. Among \\d+ rows, they are):.*");
+  private static final Set<Topic> CLASSES =
+      EnumSet.of(Topic.ABSENT_CLASSES, Topic.UNSCORED_CLASSES, Topic.UNTRAINED_CLASSES);
 
   private DataWarnings() {}
 
@@ -39,7 +38,7 @@ public final class DataWarnings {
         .values()
         .forEach(alike -> {
           int shown =
-              alike.size() > MAX_ALIKE_CLASSES && CLASSES.matcher(alike.get(0).message()).find()
+              alike.size() > MAX_ALIKE_CLASSES && CLASSES.contains(alike.getFirst().topic())
                   ? 1
                   : MAX_ALIKE;
           alike.stream()
@@ -62,19 +61,18 @@ public final class DataWarnings {
     for (var site : options.deal().entrySet()) {
       String name = site.getKey().value();
       for (DataProblem each : DataFindings.warnings(options.job(), site.getValue().data().get())) {
-        if (!known.contains(kind(each)) && !(pooled && CLASSES.matcher(each.message()).find())) {
-          problems.add(new DataProblem(each.severity(), name, null, each.toString()));
+        if (!known.contains(kind(each)) && !(pooled && CLASSES.contains(each.topic()))) {
+          problems.add(new DataProblem(each.severity(), name, null, each.toString(), each.topic()));
         }
       }
     }
     return problems;
   }
 
-  /** Its words without the numbers, the classes and the counted columns. */
+  /** Its topic, or else its words without the numbers. */
   private static String kind(DataProblem problem) {
-    return CLASSES
-        .matcher(COLUMNS.matcher(problem.message()).replaceAll("$1"))
-        .replaceAll("$1")
-        .replaceAll("\\b\\d+\\b", "");
+    return problem.topic() != null
+        ? problem.topic().name()
+        : problem.message().replaceAll("\\b\\d+\\b", "");
   }
 }

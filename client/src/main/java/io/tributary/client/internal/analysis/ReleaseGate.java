@@ -40,9 +40,6 @@ public final class ReleaseGate {
   /** That of a simulated site, which remembers nothing. */
   public static final ReleaseGate NONE = new ReleaseGate(null);
 
-  /** Begins the caveat that a steward reads. */
-  public static final String WARNING = "WARNING about this job: ";
-
   /** The name of the audit's line and of the event. */
   private static final String SIMILAR_ROWS = "similar-rows";
 
@@ -81,8 +78,8 @@ public final class ReleaseGate {
   }
 
   /** Tells a steward which earlier release would expose a few persons together with this one. */
-  public Optional<String> caveat(ExactRelease release) {
-    return similar(release).map(found -> WARNING + found + ".");
+  public Optional<String> warning(ExactRelease release) {
+    return similar(release).map(found -> found + ".");
   }
 
   /** Says why the policy refuses a release after the earlier ones, if it does. */

@@ -1,7 +1,6 @@
 package io.tributary.client.internal.consent;
 
 import io.tributary.client.UpdateExplanation;
-import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.common.base.TunedDefaults;
@@ -24,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -223,15 +221,6 @@ public final class ReviewOpening {
         : String.format(Locale.ROOT, "each of up to %,d rounds", job.rounds());
   }
 
-  /** Why this job would expose a few rows together with an earlier one, if it would. */
-  public static Optional<String> warning(UpdateExplanation leaving) {
-    return (leaving.analysis() == null ? leaving.masks() : leaving.analysis().caveats())
-        .stream()
-            .filter(caveat -> caveat.startsWith(ReleaseGate.WARNING))
-            .map(caveat -> caveat.substring(ReleaseGate.WARNING.length()))
-            .findFirst();
-  }
-
   /** All of it for a terminal. */
   public static String text(JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving) {
     StringBuilder out = new StringBuilder();
@@ -242,9 +231,9 @@ public final class ReviewOpening {
             ? "\nIf this site takes the job:\n"
             : "\nNothing leaves, because " + OneLine.of(leaving.refusal()) + ". Otherwise:\n");
     leaves(job, leaving).forEach(sentence -> out.append("  ").append(sentence).append('\n'));
-    warning(leaving)
-        .ifPresent(
-            warning -> out.append("  WARNING: ").append(OneLine.ofEach(warning)).append('\n'));
+    if (leaving.warning() != null) {
+      out.append("  WARNING: ").append(OneLine.ofEach(leaving.warning())).append('\n');
+    }
     return out.toString();
   }
 }

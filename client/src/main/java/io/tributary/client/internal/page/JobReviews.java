@@ -162,7 +162,7 @@ final class JobReviews {
     List<String> columns = PolicyChecks.columnsOf(job).toList();
     return Sheet.facts(
         "warning",
-        ReviewOpening.warning(leaving).map(text -> Cell.of(text, Look.WARN)).orElse(null),
+        leaving.warning() == null ? null : Cell.of(leaving.warning(), Look.WARN),
         "columns that it reads",
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",

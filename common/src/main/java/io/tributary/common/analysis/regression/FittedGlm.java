@@ -80,7 +80,7 @@ final class FittedGlm implements FittedModel {
 
   @Override
   public List<String> notes(double[] row) {
-    List<String> notes = new ArrayList<>(FittedModel.super.notes(row));
+    List<String> notes = new ArrayList<>();
     for (int c = 0; c < row.length; c++) {
       String name = inputs.get(c).name();
       if (name.equals(rules.exposure()) && row[c] < 0) {

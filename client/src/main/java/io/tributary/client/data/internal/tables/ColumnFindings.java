@@ -220,18 +220,22 @@ public final class ColumnFindings {
     return texts.apply(row);
   }
 
+  /** A note on a cell, with the name that its column has at this site. */
+  public record CellNote(String column, String text) {}
+
   /** What whoever reads a prediction should know of a cell that is none of the job's, if it is. */
-  public Optional<String> noteOnUnknown(int row, int[] cells, String instead) {
+  public Optional<CellNote> noteOnUnknown(int row, int[] cells, String instead) {
     if (conversion.listedValue(cells[column]) != ColumnConversion.UNKNOWN) {
       return Optional.empty();
     }
-    return Optional.of(
+    String note =
         "%s is \"%s\", %s: %s"
             .formatted(
                 here.name(),
                 text(row),
                 feature.categorical() ? "which the model does not list" : "which is no number",
-                feature.unseen() == null ? instead : "taken as " + feature.unseen()));
+                feature.unseen() == null ? instead : "taken as " + feature.unseen());
+    return Optional.of(new CellNote(here.name(), note));
   }
 
   /** Whether enough numbers point to another unit that a coordinator may hear of it. */

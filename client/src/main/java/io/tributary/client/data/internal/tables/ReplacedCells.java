@@ -1,6 +1,7 @@
 package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Topic;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,15 +21,19 @@ public final class ReplacedCells {
     return Stream.of(
             counts(columns, ColumnFindings::unseenCells, ColumnFindings::commonestUnseen)
                 .map(counts ->
-                    "values that the job does not list count as other. Among %d rows, they are: %s"
-                        .formatted(rows, counts)),
+                    warning(path, "values that the job does not list count as other", rows, counts)
+                        .about(Topic.UNSEEN_VALUES)),
             counts(columns, ColumnFindings::filledCells, any -> "")
                 .map(counts ->
-                    "missing values are filled and flagged. Among %d rows, they are: %s"
-                        .formatted(rows, counts)))
+                    warning(path, "missing values are filled and flagged", rows, counts)
+                        .about(Topic.FILLED_VALUES)))
         .flatMap(Optional::stream)
-        .map(message -> new DataProblem(DataProblem.Severity.WARNING, path, null, message))
         .toList();
+  }
+
+  private static DataProblem warning(String path, String what, long rows, String counts) {
+    String message = "%s. Among %d rows, they are: %s".formatted(what, rows, counts);
+    return new DataProblem(DataProblem.Severity.WARNING, path, null, message);
   }
 
   private static Optional<String> counts(

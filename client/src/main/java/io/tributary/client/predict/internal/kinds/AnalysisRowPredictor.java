@@ -3,6 +3,7 @@ package io.tributary.client.predict.internal.kinds;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
+import io.tributary.client.data.internal.tables.ColumnFindings.CellNote;
 import io.tributary.client.predict.Prediction;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.model.AnalysisRules;
@@ -31,8 +32,8 @@ final class AnalysisRowPredictor extends RowPredictor {
 
   @Override
   public List<Prediction> predictTable(Table table) {
-    List<List<String>> notes =
-        Stream.<List<String>>generate(ArrayList::new).limit(table.rows()).toList();
+    List<List<CellNote>> notes =
+        Stream.<List<CellNote>>generate(ArrayList::new).limit(table.rows()).toList();
     List<double[]> columns =
         TableColumns.withNotes(table, model.inputs(), (note, row) -> notes.get(row).add(note));
     Prediction[] all = new Prediction[table.rows()];
@@ -49,14 +50,17 @@ final class AnalysisRowPredictor extends RowPredictor {
     return List.of(all);
   }
 
-  private Prediction answer(double[] values, List<String> notes) {
-    for (String note : model.notes(values)) {
+  private Prediction answer(double[] values, List<CellNote> unknown) {
+    List<String> notes = new ArrayList<>(unknown.stream().map(CellNote::text).toList());
+    for (int c = 0; c < values.length; c++) {
+      String name = model.inputs().get(c).name();
       // A cell that is taken as missing has its note already.
-      String ofCell = note.replaceFirst(" is missing$", " is \"");
-      if (notes.stream().noneMatch(earlier -> earlier.startsWith(ofCell))) {
-        notes.add(note);
+      if (Double.isNaN(values[c])
+          && unknown.stream().map(CellNote::column).noneMatch(name::equals)) {
+        notes.add(name + " is missing");
       }
     }
+    notes.addAll(model.notes(values));
     return outputs.of(model.predict(values), String.join("; ", notes));
   }
 }

@@ -30,7 +30,6 @@ import java.util.stream.Stream;
 public final class GenerationPredictor implements Predictor<String, Prediction> {
   public static final int MAX_TOKENS = 200;
   public static final int MAX_TOKENS_WITH_THOUGHT = 2_000;
-  private static final String CUT_OFF = "Cut off after ";
 
   /** An answer's text, or why there is none, and its calls. */
   public record Reply(Prediction prediction, List<ToolCall> calls) {
@@ -135,7 +134,7 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   }
 
   public static boolean isCutOff(Prediction answer) {
-    return answer instanceof Prediction.Generation && answer.note().contains(CUT_OFF);
+    return answer instanceof Prediction.Generation written && written.cutOff();
   }
 
   private Query queryOf(List<Message> messages) {
@@ -174,8 +173,10 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
 
   private static Reply reply(Answer answer, String ofPrompt) {
     Message message = answer.message();
+    GeneratedText text = answer.generated();
+    boolean cutOff = text.ending() == GeneratedText.Ending.LENGTH;
     return new Reply(
-        new Prediction.Generation(message.content(), note(ofPrompt, answer.generated())),
+        new Prediction.Generation(message.content(), cutOff, note(ofPrompt, text)),
         message.calls());
   }
 
@@ -183,7 +184,7 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   public static String note(String ofPrompt, GeneratedText text) {
     return (ofPrompt.isEmpty() ? "" : ofPrompt + " ")
         + (text.ending() == GeneratedText.Ending.LENGTH
-            ? CUT_OFF + text.tokens().size() + " tokens."
+            ? "Cut off after " + text.tokens().size() + " tokens."
             : "");
   }
 

@@ -1,5 +1,8 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Severity;
+import io.tributary.client.data.DataProblem.Topic;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.Feature;
@@ -21,8 +24,6 @@ import java.util.stream.Stream;
  * that few persons have would show them, so each is left with no person or with enough.
  */
 public final class CoarseRows {
-  private static final String MERGE = "merge rare values in ";
-
   /** That of a site whose policy states none. */
   public static final int DEFAULT_LEAST_CELL = 10;
 
@@ -218,9 +219,10 @@ public final class CoarseRows {
         .toList();
   }
 
-  /** Whether a {@link #summary} tells of merging alone, which leaves nothing to mend. */
-  public static boolean onlyMerges(String summary) {
-    return summary.contains("(policy.least-cell), the sums " + MERGE);
+  /** Gives the {@link #summary} as a warning about a file. */
+  public Optional<DataProblem> warning(String path) {
+    Topic topic = smallClasses.isEmpty() ? Topic.MERGED_VALUES : Topic.SMALL_CLASSES;
+    return summary().map(text -> new DataProblem(Severity.WARNING, path, null, text, topic));
   }
 
   /** Says what is left out and merged, for the site's own eyes. */
@@ -237,7 +239,7 @@ public final class CoarseRows {
     String cells =
         merged.isEmpty()
             ? ""
-            : MERGE
+            : "merge rare values in "
                 + DataErrors.shown(merged)
                 + " with commoner ones, such as an extreme number with a less extreme one"
                 + (summed.length == kept.length

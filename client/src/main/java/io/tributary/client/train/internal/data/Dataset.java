@@ -1,6 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Topic;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Vocabulary;
@@ -278,21 +279,25 @@ public abstract class Dataset {
   }
 
   /** Warns of the classes that only one side of a split has, given the class of each record. */
-  final List<String> oneSidedClasses(IntStream training, IntStream validation) {
+  final List<DataProblem> oneSidedClasses(IntStream training, IntStream validation) {
     Set<String> trained = classesAmong(training);
     Set<String> validated = classesAmong(validation);
     List<String> unscored = trained.stream().filter(name -> !validated.contains(name)).toList();
     List<String> untrained = validated.stream().filter(name -> !trained.contains(name)).toList();
-    List<String> warnings = new ArrayList<>();
+    List<DataProblem> warnings = new ArrayList<>();
     if (!unscored.isEmpty() && !validated.isEmpty()) {
       warnings.add(
-          "this site's validation scores do not cover classes that only the training set has: "
-              + DataProblems.some(unscored));
+          DataProblems.warning(
+                  "this site's validation scores do not cover classes that only the training set has: "
+                      + DataProblems.some(unscored))
+              .about(Topic.UNSCORED_CLASSES));
     }
     if (!untrained.isEmpty() && !trained.isEmpty()) {
       warnings.add(
-          "classes that only the validation set has, so this site does not train on them: "
-              + DataProblems.some(untrained));
+          DataProblems.warning(
+                  "classes that only the validation set has, so this site does not train on them: "
+                      + DataProblems.some(untrained))
+              .about(Topic.UNTRAINED_CLASSES));
     }
     return warnings;
   }

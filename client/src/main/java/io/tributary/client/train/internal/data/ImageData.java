@@ -2,12 +2,14 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Topic;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Preprocessing;
 import io.tributary.client.data.images.RandomChanges;
+import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.images.ImageGroups;
 import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.targets.Misfits;
@@ -119,7 +121,7 @@ final class ImageData extends SequenceData implements RecordExamples {
         labelled().findAny().isPresent(),
         name
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
-    remarks().forEach(warnings);
+    remarks().forEach(remark -> warnings.accept(remark.message()));
     images.blankWarning(vision.window()).ifPresent(warnings);
     ImageGroups patients = patients();
     return images.records().arePersons() || patients.usesIds()
@@ -163,31 +165,40 @@ final class ImageData extends SequenceData implements RecordExamples {
 
   @Override
   public List<DataProblem> findings() {
-    return withWarnings(
-        misfits.explanation().stream()
-            .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
-            .toList(),
-        Stream.of(remarks(), privacyWarnings(), oneSidedClasses()).flatMap(List::stream).toList());
+    return Stream.of(
+            misfits.explanation().stream()
+                .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
+                .toList(),
+            withWarnings(remarks(), privacyWarnings()),
+            oneSidedClasses())
+        .flatMap(List::stream)
+        .toList();
   }
 
-  private List<String> remarks() {
-    List<String> warnings = new ArrayList<>();
+  private List<DataProblem> remarks() {
+    List<DataProblem> warnings = new ArrayList<>();
     long unlabelled = Stream.of(targets).filter(Target.Missing.class::isInstance).count();
     if (unlabelled > 0) {
       warnings.add(
-          "%d of %d images have no label, and are left out".formatted(unlabelled, targets.length)
-              + (head.kind() == HeadRules.Kind.MULTI_LABEL ? LabelColumns.EMPTY_CELLS : ""));
+          DataProblems.warning(
+              "%d of %d images have no label, and are left out"
+                      .formatted(unlabelled, targets.length)
+                  + (head.kind() == HeadRules.Kind.MULTI_LABEL ? LabelColumns.EMPTY_CELLS : "")));
     }
     if (!absent.isEmpty()) {
       warnings.add(
-          "classes of the job that no image here has: " + OneLine.of(String.join(", ", absent)));
+          DataProblems.warning(
+                  "classes of the job that no image here has: "
+                      + OneLine.of(String.join(", ", absent)))
+              .about(Topic.ABSENT_CLASSES));
     }
     long copies = count() - identities().distinct().count();
     if (copies > 0) {
       warnings.add(
-          "images that are exact copies of others: "
-              + copies
-              + ". They count as often as they occur");
+          DataProblems.warning(
+              "images that are exact copies of others: "
+                  + copies
+                  + ". They count as often as they occur"));
     }
     return warnings;
   }

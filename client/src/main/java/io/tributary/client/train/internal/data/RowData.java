@@ -30,6 +30,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -255,7 +256,10 @@ public class RowData extends Dataset {
     return job.data().classNames() == null
             || problems.stream().anyMatch(problem -> problem.severity() == Severity.REFUSED)
         ? problems
-        : withWarnings(problems, oneSidedClasses(labels(all.training()), labels(all.heldOut())));
+        : Stream.concat(
+                problems.stream(),
+                oneSidedClasses(labels(all.training()), labels(all.heldOut())).stream())
+            .toList();
   }
 
   private IntStream labels(ScaledRows rows) {

@@ -1,5 +1,6 @@
 package io.tributary.client.train.internal.data;
 
+import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.internal.files.DataProblems;
@@ -119,7 +120,7 @@ abstract class SequenceData extends Dataset {
   }
 
   /** Warns of a classifier's classes that only one side of the split has. */
-  final List<String> oneSidedClasses() {
+  final List<DataProblem> oneSidedClasses() {
     if (job.objective() != Objective.CLASSIFICATION) {
       return List.of();
     }

@@ -1,6 +1,7 @@
 package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataProblem.Topic;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
@@ -159,25 +160,30 @@ abstract class TextData extends SequenceData {
   @Override
   public List<DataProblem> findings() {
     Fit fit = fit();
-    List<String> found = new ArrayList<>(vocabularyWarning().stream().toList());
+    List<DataProblem> found = new ArrayList<>();
+    vocabularyWarning().map(DataProblems::warning).ifPresent(found::add);
     if (!fit.absentClasses().isEmpty()) {
       found.add(
-          "classes of the job that no text here has: " + DataProblems.some(fit.absentClasses()));
+          DataProblems.warning(
+                  "classes of the job that no text here has: "
+                      + DataProblems.some(fit.absentClasses()))
+              .about(Topic.ABSENT_CLASSES));
     }
     if (fit.unknownLabels().isEmpty()) {
       found.addAll(oneSidedClasses());
     }
+    List<String> others = new ArrayList<>();
     if (fit.truncated() > 0) {
-      found.add(
+      others.add(
           "%s of %s texts are longer than the %s tokens that the model reads: their ends are cut off"
               .formatted(fit.truncated(), count(), contextLength()));
     }
     if (fit.copiesAcrossSplit() > 0) {
-      found.add(
+      others.add(
           fit.copiesAcrossSplit()
               + " texts judge while copies of them are trained on: scores look better than they are");
     }
-    return withWarnings(List.of(), found);
+    return withWarnings(found, others);
   }
 
   @Override
