@@ -1,11 +1,13 @@
 package io.tributary.coordinator;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.coordinator.internal.reports.JobReport;
 import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.HomeLedger;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -37,7 +39,9 @@ public final class JobSheet {
     try {
       JobView live = JobReader.of(home).job(stored.job()).job();
       // If the job has ended meanwhile, the rounds that were read are not all of them.
-      return JobViews.state(live).isEnded() ? stored : live;
+      return JobViews.state(live).isEnded()
+          ? stored
+          : Kinds.with(live, "sites-in-reason", Attendance.namedIn(live.reason()));
     } catch (UserErrorException noAnswer) {
       return stored; // a report needs only the ledger
     }

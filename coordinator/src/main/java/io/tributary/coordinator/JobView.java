@@ -29,6 +29,7 @@ import java.util.Map;
  * @param waiting true if it has begun but cannot advance, for any reason; else absent
  * @param study the study that it belongs to; absent if it names none
  * @param waitKind for the coordinator's own page, and not in the JSON; null without such a wait
+ * @param sitesInReason the sites that the reason of a wait lists, or null; not in the JSON either
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobView(
@@ -48,7 +49,8 @@ public record JobView(
     Boolean waitsForSites,
     Boolean waiting,
     String study,
-    @JsonIgnore Wait waitKind) {
+    @JsonIgnore Wait waitKind,
+    @JsonIgnore List<String> sitesInReason) {
 
   /** A wait whose reason continues the words "The job". */
   public enum Wait {

@@ -75,6 +75,7 @@ class JobTextsTest {
             null,
             null,
             null,
+            null,
             null);
     JobTexts.status(
         new PrintWriter(text, true),

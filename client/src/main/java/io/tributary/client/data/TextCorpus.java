@@ -14,6 +14,7 @@ import io.tributary.client.data.internal.texts.LabelColumns;
 import io.tributary.client.data.internal.texts.SiteColumn;
 import io.tributary.client.data.internal.texts.TextRange;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -321,7 +322,10 @@ public final class TextCorpus {
             .forEach(column -> requireColumn(own.get(0), found, column, "--label"));
         if (text.stream().anyMatch(label::equalsIgnoreCase)) {
           throw usage(
-              "the column " + label + " is both text and label: name another by --text or --label");
+                  "the column "
+                      + label
+                      + " is both text and label: name another by --text or --label")
+              .about(UserErrorException.Topic.NO_TEXT_COLUMN);
         }
         keys.put("label", label);
         keys.put("labels", stated.labels());
@@ -377,20 +381,25 @@ public final class TextCorpus {
   private static void requireColumn(Path file, TextColumns found, String column, String option) {
     if (found.names().contains("messages") && option.equals("--text") && !found.has(column)) {
       throw usage(
-          file
-              + " looks like conversations, which need a model that writes text, and lists of roles and contents at every site: or name a column of plain texts by --text");
+              file
+                  + " looks like conversations, which need a model that writes text, and lists of roles and contents at every site: or name a column of plain texts by --text")
+          .about(UserErrorException.Topic.NO_TEXT_COLUMN);
     }
     if (!found.names().isEmpty() && !found.has(column)) {
-      throw usage(
-          "%s has no column %s: name one of its columns (%s) by %s%s"
-              .formatted(
-                  file,
-                  column,
-                  DataErrors.shown(found.names()),
-                  option,
-                  option.equals("--text")
-                      ? ", or for conversations by --prompt-column and --completion-column"
-                      : ". To learn written answers, name --prompt-column and --completion-column"));
+      UserErrorException lacking =
+          usage(
+              "%s has no column %s: name one of its columns (%s) by %s%s"
+                  .formatted(
+                      file,
+                      column,
+                      DataErrors.shown(found.names()),
+                      option,
+                      option.equals("--text")
+                          ? ", or for conversations by --prompt-column and --completion-column"
+                          : ". To learn written answers, name --prompt-column and --completion-column"));
+      throw option.equals("--text")
+          ? lacking.about(UserErrorException.Topic.NO_TEXT_COLUMN)
+          : lacking;
     }
   }
 

@@ -37,6 +37,7 @@ public final class UserErrorException extends RuntimeException {
 
   /** The errors that some caller tells from the others, to go on or to give its own advice. */
   public enum Topic {
+    NO_TEXT_COLUMN,
     UNKNOWN_KEY,
     FORBIDDEN,
     OTHER_SIMULATION

@@ -1,9 +1,9 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.round.EvaluationState;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.round.RoundState;
 import io.tributary.coordinator.round.SiteState;
 import java.util.Collections;
@@ -238,14 +238,14 @@ public final class AwaitedSites {
   }
 
   /** Says which slow sites the job waits for after a default deadline, and for how long. */
-  public Optional<String> delay() {
+  public Optional<Listing> delay() {
     return job.open().filter(any -> !job.isHalted()).flatMap(Phase::delay);
   }
 
   /** Who is absent, and why, for people. */
-  public Optional<String> absence() {
+  public Optional<Listing> absence() {
     return absent.isEmpty() || job.isHalted() || job.isStarting()
         ? Optional.empty()
-        : Optional.of(OneLine.of("goes on without " + roundZero.absentSites()));
+        : Optional.of(roundZero.absentSites().after("goes on without ").inOneLine());
   }
 }

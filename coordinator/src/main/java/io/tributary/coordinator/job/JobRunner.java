@@ -20,6 +20,7 @@ import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.EvaluationState;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.round.Recovered;
 import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundPlan;
@@ -596,7 +597,7 @@ public final class JobRunner {
     return reporter.status(
         new JobReporter.Position(
             state,
-            sites.absence().orElse(reason),
+            sites.absence().map(Listing::text).orElse(reason),
             jobRound(),
             stageInWork().filter(any -> !done().isDone()),
             open,

@@ -11,6 +11,7 @@ import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.common.wire.v1.TaskProgress;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.round.PhaseState;
 import io.tributary.coordinator.round.RoundEvent;
 import io.tributary.coordinator.round.SiteState;
@@ -146,7 +147,7 @@ abstract class Phase {
   abstract boolean needsEveryTask();
 
   /** Says for whom the phase waits after its deadline, and for how long, if it does. */
-  final Optional<String> delay() {
+  final Optional<Listing> delay() {
     return state().inOvertime()
         ? Optional.of(SlowSites.awaited(context, model, state().tasks()))
         : Optional.empty();
@@ -160,7 +161,7 @@ abstract class Phase {
               .timer()
               .schedule(
                   context.now() + (before.tasks().isEmpty() ? MEASURING_MILLIS : 0),
-                  () -> delay().ifPresent(cause -> context.gateway().delayed(kind, cause)));
+                  () -> delay().ifPresent(cause -> context.gateway().delayed(kind, cause.text())));
     }
   }
 

@@ -10,6 +10,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.EvaluationMachine;
 import io.tributary.coordinator.round.EvaluationState;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTask;
 import io.tributary.coordinator.round.SiteTask.Patience;
@@ -176,7 +177,7 @@ final class RoundZero {
                 connected.size(),
                 rules.quorum(),
                 Durations.ofMillis(rules.startWaitMillis()),
-                absent.isEmpty() ? "" : OneLine.of(", not counting " + absentSites())));
+                absent.isEmpty() ? "" : OneLine.of(", not counting " + absentSites().text())));
   }
 
   private boolean isRollCall() {
@@ -196,7 +197,7 @@ final class RoundZero {
         || frozen.asksAgain(answers, context.now() - startedMillis)) {
       return Outcome.REPEAT;
     }
-    String away = absent.isEmpty() ? "" : ". Absent: " + absentSites();
+    String away = absent.isEmpty() ? "" : ". Absent: " + absentSites().text();
     return frozen
         .failure(answers)
         .map(why -> new Outcome(Next.FAIL, why))
@@ -256,10 +257,10 @@ final class RoundZero {
             || (job.masksUpdates() && !Collections.disjoint(lost, JobMasks.named(job))));
   }
 
-  String absentSites() {
+  Listing absentSites() {
     SortedMap<String, String> reasons = new TreeMap<>();
     absent.forEach((site, why) -> reasons.put(site.value(), why));
-    return Attendance.listed(reasons);
+    return Attendance.listing(reasons);
   }
 
   List<SiteName> missingMembers() {

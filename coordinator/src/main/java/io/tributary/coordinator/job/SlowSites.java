@@ -6,6 +6,7 @@ import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.round.Attendance;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.round.SiteState;
 import io.tributary.coordinator.round.SiteTasks;
 import java.util.Map;
@@ -19,7 +20,7 @@ final class SlowSites {
   private SlowSites() {}
 
   /** Names the sites that still work on this model, each with an estimate of its remaining time. */
-  static String awaited(JobContext context, ModelReference model, SiteTasks tasks) {
+  static Listing awaited(JobContext context, ModelReference model, SiteTasks tasks) {
     JobSpec job = context.spec();
     long baseBytes = job.model().base() == null ? 0 : job.model().base().bytes();
     long modelBytes = model.manifest().totalBytes();
@@ -36,8 +37,10 @@ final class SlowSites {
                 : outlook(context.progress(), site, state, bytes));
       }
     });
-    return "waits for %s. The default deadline has passed, but a site is awaited while it makes progress. To go on without it, eject it"
-        .formatted(Attendance.listed(sites));
+    return Attendance.listing(sites)
+        .after("waits for ")
+        .then(
+            ". The default deadline has passed, but a site is awaited while it makes progress. To go on without it, eject it");
   }
 
   private static String outlook(

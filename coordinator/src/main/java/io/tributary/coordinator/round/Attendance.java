@@ -5,11 +5,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether a job can go on with the sites that it has, as a pure function of where each site stands.
@@ -77,64 +79,73 @@ public record Attendance(SortedMap<SiteName, Standing> sites, int needed, boolea
    * Names the sites that the job waits for. The declines follow, since they may show a mistake in
    * the job.
    */
-  public String awaited() {
-    String named = reasons(site -> site.kind() != Kind.READY && site.kind() != Kind.DECLINED);
+  public Listing awaited() {
+    Listing named = missing();
     int unknown = needed - sites.size() + count(Kind.DECLINED);
     if (unknown > 0) {
-      named +=
-          (named.isEmpty() ? "" : "; ")
-              + unknown
-              + (unknown == 1 ? " more site" : " more sites")
-              + " to join";
+      named =
+          named.then(
+              (named.text().isEmpty() ? "" : "; ")
+                  + unknown
+                  + (unknown == 1 ? " more site" : " more sites")
+                  + " to join");
     }
-    return named + declines();
+    return withDeclines(named);
   }
 
   /** Says why the job ends without its sites, with the declines first. */
-  public String failure() {
-    String others = reasons(site -> site.kind() != Kind.READY && site.kind() != Kind.DECLINED);
-    return "only %s of at least %s can take part".formatted(count(Kind.READY), needed)
-        + declines()
-        + (others.isEmpty() ? "" : ". Missing: " + others);
+  public Listing failure() {
+    String tooFew = "only %s of at least %s can take part".formatted(count(Kind.READY), needed);
+    return withDeclines(Listing.of(tooFew)).then(". Missing: ", missing());
   }
 
-  private String declines() {
+  private Listing missing() {
+    return reasons(site -> site.kind() != Kind.READY && site.kind() != Kind.DECLINED);
+  }
+
+  private Listing withDeclines(Listing start) {
     Standing stranger = new Standing(Kind.DECLINED, STRANGER);
-    String declined = reasons(site -> site.kind() == Kind.DECLINED && !site.equals(stranger));
-    String unknown = reasons(stranger::equals);
-    return (declined.isEmpty() ? "" : ". Declined by " + declined)
-        + (unknown.isEmpty() ? "" : ". Unknown: " + unknown);
+    Listing declined = reasons(site -> site.kind() == Kind.DECLINED && !site.equals(stranger));
+    return start.then(". Declined by ", declined).then(". Unknown: ", reasons(stranger::equals));
   }
 
-  private String reasons(Predicate<Standing> wanted) {
+  private Listing reasons(Predicate<Standing> wanted) {
     SortedMap<String, String> reasons = new TreeMap<>();
     sites.forEach((site, standing) -> {
       if (wanted.test(standing)) {
         reasons.put(site.value(), standing.reason());
       }
     });
-    return listed(reasons);
+    return listing(reasons);
   }
 
   /** Lists sites with their reasons on one line. Sites with the same reason stand together. */
   public static String listed(Map<String, String> reasonsBySite) {
+    return listing(reasonsBySite).text();
+  }
+
+  /** As {@link #listed}, with the sites that the line has room for. */
+  public static Listing listing(Map<String, String> reasonsBySite) {
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     reasonsBySite.forEach(
-        (site, why) -> byReason.computeIfAbsent(why, any -> new ArrayList<>()).add(site));
-    return first(
-        MAX_REASONS,
-        "; ",
-        byReason.entrySet().stream()
-            .map(each -> names(each.getValue()) + ": " + each.getKey())
+        (site, why) -> byReason.computeIfAbsent(why, _ -> new ArrayList<>()).add(site));
+    List<String> groups = new ArrayList<>();
+    byReason.forEach((why, group) -> groups.add(names(group) + ": " + why));
+    return new Listing(
+        first(MAX_REASONS, "; ", groups),
+        byReason.values().stream()
+            .limit(MAX_REASONS)
+            .flatMap(group -> group.stream().limit(MAX_NAMES))
             .toList());
   }
 
   /**
-   * Finds the sites that were {@link #listed}. Of a failed job, the ledger keeps only that text.
+   * Finds the {@link #listed} sites in a reason from the ledger or the admin API, which have only
+   * its text. It is for the readers of those two formats.
    */
-  public static List<String> namedIn(String reason) {
+  public static List<String> namedIn(@Nullable String reason) {
     return Pattern.compile("([\\w.-]+)[,:] ")
-        .matcher(reason)
+        .matcher(Objects.toString(reason, ""))
         .results()
         .map(site -> site.group(1))
         .toList();

@@ -6,6 +6,7 @@ import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.round.Attendance.Kind;
 import io.tributary.coordinator.round.Attendance.Outlook;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -46,7 +47,7 @@ class AttendanceTest {
   void aJobWaitsForSitesThatAreNotInvitedYet() {
     Attendance early = of(3, true, Kind.READY, Kind.AWAY);
     assertThat(early.outlook()).isEqualTo(Outlook.WAITS);
-    assertThat(early.awaited()).isEqualTo("s1: AWAY; 1 more site to join");
+    assertThat(early.awaited().text()).isEqualTo("s1: AWAY; 1 more site to join");
   }
 
   @Test
@@ -64,10 +65,10 @@ class AttendanceTest {
 
   @Test
   void aFailureBeginsWithTheDeclinesAndAWaitWithTheSitesThatMayCome() {
-    assertThat(of(2, true, Kind.POSTPONED, Kind.DECLINED, Kind.DECLINED).failure())
+    assertThat(of(2, true, Kind.POSTPONED, Kind.DECLINED, Kind.DECLINED).failure().text())
         .isEqualTo(
             "only 0 of at least 2 can take part. Declined by s1, s2: DECLINED. Missing: s0: POSTPONED");
-    assertThat(of(2, true, Kind.READY, Kind.DECLINED, Kind.AWAY).awaited())
+    assertThat(of(2, true, Kind.READY, Kind.DECLINED, Kind.AWAY).awaited().text())
         .isEqualTo("s2: AWAY. Declined by s1: DECLINED");
   }
 
@@ -76,7 +77,17 @@ class AttendanceTest {
     Attendance typo = of(2, true, Kind.DECLINED);
     typo.sites()
         .put(new SiteName("wset"), new Attendance.Standing(Kind.DECLINED, Attendance.STRANGER));
-    assertThat(typo.failure())
+    assertThat(typo.failure().text())
         .contains("Declined by s0: DECLINED. Unknown: wset: no site of this name");
+  }
+
+  @Test
+  void aListingHasOnlyTheSitesThatItsTextHasRoomFor() {
+    Map<String, String> reasons = new TreeMap<>();
+    for (int i = 0; i < 400; i++) {
+      reasons.put("s" + i, "why-" + i % 12);
+    }
+    Listing listing = Attendance.listing(reasons);
+    assertThat(listing.sites()).hasSize(200).isSubsetOf(Attendance.namedIn(listing.text()));
   }
 }

@@ -197,7 +197,7 @@ final class ScenarioData {
         Table table = Table.read(scenario.reading.table(data, true), DataLimits.standard());
         return new TableRows(table, scenario.siteColumn, null, null).naturalSites(false).size();
       } catch (UserErrorException noTable) {
-        throw String.valueOf(noTexts.getMessage()).contains("--text") ? noTable : noTexts;
+        throw noTexts.isAbout(UserErrorException.Topic.NO_TEXT_COLUMN) ? noTable : noTexts;
       }
     }
   }

@@ -7,7 +7,6 @@ import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.scheduling.Membership;
 import io.tributary.coordinator.internal.views.JobViews;
 import io.tributary.coordinator.job.JobStatus;
-import io.tributary.coordinator.round.Attendance;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,8 +51,7 @@ final class JobWaits {
 
   /** The sites that a job goes or went without, each with its reason. */
   static Optional<Sheet.Section> absent(JobView view) {
-    List<String> missing =
-        missing(view, lacksSites(view) ? Objects.toString(view.reason(), "") : "");
+    List<String> missing = missing(view, lacksSites(view));
     String title =
         JobViews.state(view).isEnded() && !lacksSites(view)
             ? "Sites that took no part"
@@ -111,19 +109,20 @@ final class JobWaits {
     List<String> paragraphs = new ArrayList<>();
     boolean isClause = view.reason() == null ? !isOpening(status) : view.waitKind() != null;
     paragraphs.add(isClause ? "The job " + cause + "." : cause);
-    paragraphs.addAll(missing(view, cause));
+    paragraphs.addAll(missing(view, true));
     if (!mayGoOn(view)) {
       paragraphs.add(outlook(status));
     }
     return paragraphs;
   }
 
-  /** One line for each reason with its sites, without those of which {@code said} tells already. */
-  private static List<String> missing(JobView view, String said) {
+  /** One line for each reason with its sites, but not those that a shown reason has listed. */
+  private static List<String> missing(JobView view, boolean reasonIsShown) {
     if (view.missingSites() == null) {
       return List.of();
     }
-    List<String> named = Attendance.namedIn(said);
+    List<String> named =
+        reasonIsShown && view.sitesInReason() != null ? view.sitesInReason() : List.of();
     Map<String, List<String>> byReason = new LinkedHashMap<>();
     new TreeMap<>(view.missingSites())
         .forEach((site, reason) -> {

@@ -27,6 +27,7 @@ import io.tributary.coordinator.job.SiteGateway;
 import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.round.Listing;
 import io.tributary.coordinator.store.SpoolUploadStore;
 import io.tributary.coordinator.store.StoredPlans;
 import java.util.List;
@@ -272,15 +273,15 @@ final class ActiveJob implements SiteGateway {
   }
 
   /** Why it does not advance, if it waits for sites or for its slot. */
-  Optional<String> cause() {
+  Optional<Listing> cause() {
     if (starting) {
-      return Optional.of(JobViews.ASKS_SITES);
+      return Optional.of(Listing.of(JobViews.ASKS_SITES));
     }
     return wait.cause()
         .or(runner.sites()::delay)
         .or(() ->
             parked
-                ? Optional.of("waits for an older job, whose sites are back")
+                ? Optional.of(Listing.of("waits for an older job, whose sites are back"))
                 : Optional.empty());
   }
 

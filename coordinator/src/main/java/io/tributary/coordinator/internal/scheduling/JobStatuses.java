@@ -14,6 +14,7 @@ import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.round.Listing;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -154,11 +155,12 @@ final class JobStatuses {
         job.isParked()
             || job.siteWait().cause().isPresent()
             || job.runner().sites().awaitsSites(sites.names().size());
+    Optional<Listing> reason = job.cause().or(job.runner().sites()::absence);
     return new JobView(
         view.job(),
         view.runId(),
         view.state(),
-        job.cause().or(job.runner().sites()::absence).orElse(view.reason()),
+        reason.map(Listing::text).orElse(view.reason()),
         view.round(),
         view.rounds(),
         view.modelDigest(),
@@ -171,7 +173,8 @@ final class JobStatuses {
         job.siteWait().cause().isPresent() ? true : null,
         waits ? true : null,
         view.study(),
-        job.waitKind().orElse(null));
+        job.waitKind().orElse(null),
+        reason.map(Listing::sites).orElse(view.sitesInReason()));
   }
 
   /** A job sees a site that has not agreed as away; people are told whether it is connected. */
@@ -183,7 +186,7 @@ final class JobStatuses {
       // An opening says more itself: who is missing, and who refuses.
       String reason =
           !job.runner().sites().isOpening()
-              ? job.cause().get()
+              ? job.cause().get().text()
               : status.reason() == null ? null : status.reason() + job.siteWait().advice();
       status = Kinds.with(status, "reason", reason);
     }

@@ -12,6 +12,7 @@ import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.Attendance.Kind;
+import io.tributary.coordinator.round.Listing;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -120,13 +121,13 @@ public final class NeededSites {
   }
 
   /** Says whom the job waits for, if it does. The clocks start with the first such wait. */
-  Optional<String> cause(Hold hold, Attendance attendance, JobAnswers answers) {
+  Optional<Listing> cause(Hold hold, Attendance attendance, JobAnswers answers) {
     Instant end = job.submittedAt().plus(PATIENCE);
-    Optional<String> needed =
+    Optional<Listing> needed =
         patient && clock.instant().isBefore(end)
             ? needed(hold, attendance, answers)
             : Optional.empty();
-    Optional<String> postponed =
+    Optional<Listing> postponed =
         awaitsAnswers && hold.asked().isPresent()
             ? listed(attendance, site -> isPostponed(answers.of(site)))
             : Optional.empty();
@@ -135,10 +136,12 @@ public final class NeededSites {
     }
     week.runWhile(needed.isPresent(), Duration.between(clock.instant(), end).toMillis());
     return needed
-        .map(why -> why + ". The job stops waiting at   " + end.truncatedTo(ChronoUnit.SECONDS))
+        .map(why -> why.then(". The job stops waiting at   " + end.truncatedTo(ChronoUnit.SECONDS)))
         .or(() ->
-            postponed.map(who -> who + ". It starts without them after round.start-wait-millis"))
-        .map(text -> "waits for " + text + ", or on `tributary job resume " + job.name() + "`");
+            postponed.map(
+                who -> who.then(". It starts without them after round.start-wait-millis")))
+        .map(why ->
+            why.after("waits for ").then(", or on `tributary job resume " + job.name() + "`"));
   }
 
   /** Its last answer stands while a site is asked again, as after a restart. */
@@ -146,7 +149,7 @@ public final class NeededSites {
     return answer.kind() == AnswerRow.Kind.UNDECIDED || answer.kind() == AnswerRow.Kind.RESTING;
   }
 
-  private Optional<String> needed(Hold hold, Attendance attendance, JobAnswers answers) {
+  private Optional<Listing> needed(Hold hold, Attendance attendance, JobAnswers answers) {
     Optional<List<String>> lacking =
         job.spec().rounds() == 0
             ? Optional.of(List.of())
@@ -154,26 +157,26 @@ public final class NeededSites {
     if (lacking.filter(classes -> !classes.isEmpty()).isPresent()) {
       return listed(attendance, any -> true)
           .map(who ->
-              who
-                  + (job.spec().protectsRecords()
-                      ? ". The other sites' noisy counts show no record of "
-                      : ". The other sites have shown no record of ")
-                  + JobClasses.listed(lacking.orElseThrow()));
+              who.then(
+                  (job.spec().protectsRecords()
+                          ? ". The other sites' noisy counts show no record of "
+                          : ". The other sites have shown no record of ")
+                      + JobClasses.listed(lacking.orElseThrow())));
     }
-    Optional<String> undecided =
+    Optional<Listing> undecided =
         hold.asked()
             .flatMap(any ->
                 listed(attendance, site -> answers.of(site).kind() == AnswerRow.Kind.UNDECIDED));
     if (!job.spec().namedSites().isEmpty()) {
-      return undecided.map(who -> who + ". The job names these sites");
+      return undecided.map(who -> who.then(". The job names these sites"));
     }
     return undecided
         .filter(any -> lacking.isEmpty() && !new JobClasses(job.spec()).names().isEmpty())
-        .map(who -> who + ". The other sites do not tell whether they have every class");
+        .map(who -> who.then(". The other sites do not tell whether they have every class"));
   }
 
   /** Lists those of the sites that may yet come. */
-  private Optional<String> listed(Attendance attendance, Predicate<SiteName> wanted) {
+  private Optional<Listing> listed(Attendance attendance, Predicate<SiteName> wanted) {
     SortedMap<String, String> reasons = new TreeMap<>();
     attendance
         .sites()
@@ -185,7 +188,7 @@ public final class NeededSites {
             missed.add(site);
           }
         });
-    return reasons.isEmpty() ? Optional.empty() : Optional.of(Attendance.listed(reasons));
+    return reasons.isEmpty() ? Optional.empty() : Optional.of(Attendance.listing(reasons));
   }
 
   private static Set<SiteName> sites(Attendance attendance, Kind kind) {

@@ -43,6 +43,7 @@ final class QueuedPlans {
     final Map<StartWait.Clock, Long> millis = new EnumMap<>(StartWait.Clock.class);
     final Set<Plan.Ask> asked = new HashSet<>();
     final Map<Plan.Ask, Answers> answers = new HashMap<>();
+    boolean asks; // its newest plan has a question for the sites
 
     Set<StartWait.Clock> over() {
       return clocks.entrySet().stream()
@@ -148,6 +149,7 @@ final class QueuedPlans {
       keep(row, decided.outline());
       return ledger.job(row.runId());
     }
+    soFar.asks = plan instanceof Plan.Ask;
     String reason =
         plan instanceof Plan.Ask question
             ? ask(soFar, question)
@@ -222,11 +224,11 @@ final class QueuedPlans {
   }
 
   private void tellOperator(JobRow row, Pending soFar) {
-    String reason = ledger.job(row.runId()).orElseThrow().reason();
-    if (JobViews.ASKS_SITES.equals(reason)) { // they have come, so only a new wait is news
+    if (soFar.asks) { // they have come, so only a new wait is news
       Optional.ofNullable(soFar.clocks.get(StartWait.Clock.NOTICE)).ifPresent(Countdown::reset);
       return;
     }
+    String reason = ledger.job(row.runId()).orElseThrow().reason();
     LOG.warn("job={} {}", row.name(), reason);
     audit.get().event("waits", row.name(), "Job " + row.name() + " " + reason);
   }

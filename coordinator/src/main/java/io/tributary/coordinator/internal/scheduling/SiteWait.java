@@ -16,6 +16,7 @@ import io.tributary.coordinator.ledger.NewestMap;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.round.Attendance.Kind;
 import io.tributary.coordinator.round.Attendance.Outlook;
+import io.tributary.coordinator.round.Listing;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -68,7 +69,7 @@ final class SiteWait {
   private Optional<String> replacement = Optional.empty();
   private boolean settled; // the job is about to end, or to be replaced
   private @Nullable Hold hold;
-  private Optional<String> heldFor = Optional.empty();
+  private Optional<Listing> heldFor = Optional.empty();
   private boolean lacksSites;
   private boolean stepsAside;
   private final Set<SiteName> told = new HashSet<>(); // named since the job began to wait
@@ -192,9 +193,9 @@ final class SiteWait {
       runner.sites().release(attendance.count(Kind.READY));
     } else if (!lacksSites
         && attendance.count(Kind.ASKED) == 0
-        && toldAtMillis.putIfAbsent(heldFor.get(), timer.nowMillis()) == null) {
-      LOG.warn("job={} {}", job.name(), heldFor.get());
-      audit.get().event("waits", job.name(), "Job " + job.name() + " " + heldFor.get());
+        && toldAtMillis.putIfAbsent(heldFor.get().text(), timer.nowMillis()) == null) {
+      LOG.warn("job={} {}", job.name(), heldFor.get().text());
+      audit.get().event("waits", job.name(), "Job " + job.name() + " " + heldFor.get().text());
     }
   }
 
@@ -265,7 +266,7 @@ final class SiteWait {
     if (told.containsAll(lost) && !uninvited) {
       return;
     }
-    String awaited = attendance.awaited() + advice();
+    String awaited = attendance.awaited().text() + advice();
     Long last = toldAtMillis.get(awaited);
     long quietMillis = last == null ? 0 : last + REPEAT_MILLIS - timer.nowMillis();
     repeat.reset();
@@ -310,7 +311,7 @@ final class SiteWait {
             .formatted(
                 JobRow.STRANDED,
                 after,
-                attendance.failure() + advice(),
+                attendance.failure().text() + advice(),
                 job.name(),
                 job.spec().protectsRecords()
                     ? ". `tributary job stop` frees the privacy budget that this one has reserved"
@@ -333,12 +334,12 @@ final class SiteWait {
   }
 
   /** Whom the job waits for, if it does. */
-  Optional<String> cause() {
+  Optional<Listing> cause() {
     if (lacksSites) {
       return Optional.of(
           attendance.outlook() == Outlook.FAILS
               ? attendance.failure()
-              : "waits for " + attendance.awaited() + advice());
+              : attendance.awaited().after("waits for ").then(advice()));
     }
     if (heldFor.isPresent()) {
       return heldFor;
@@ -346,7 +347,7 @@ final class SiteWait {
     return runner.sites().isGatheringCohort()
             && attendance.count(Kind.AWAY) > 0
             && attendance.count(Kind.READY) < job.spec().round().cohort()
-        ? Optional.of("waits for " + attendance.awaited())
+        ? Optional.of(attendance.awaited().after("waits for "))
         : Optional.empty();
   }
 

@@ -29,6 +29,7 @@ import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.LedgerException;
 import io.tributary.coordinator.ledger.ModelRow;
 import io.tributary.coordinator.ledger.NewestMap;
+import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
 import io.tributary.coordinator.store.StoredPlans;
@@ -138,7 +139,8 @@ public final class JobViews {
         row.isStranded() ? true : null,
         null,
         row.spec().study(),
-        null);
+        null,
+        row.isStranded() ? Attendance.namedIn(row.reason()) : null);
   }
 
   /** Adds the notes and contributors to a job's view and status. */

@@ -293,6 +293,7 @@ class AdminServerTest {
             null,
             null,
             null,
+            null,
             null);
 
     final List<JobSpec> submitted = new CopyOnWriteArrayList<>();

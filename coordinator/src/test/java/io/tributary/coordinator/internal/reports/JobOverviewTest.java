@@ -84,6 +84,7 @@ class JobOverviewTest {
             null,
             null,
             null,
+            null,
             null));
   }
 

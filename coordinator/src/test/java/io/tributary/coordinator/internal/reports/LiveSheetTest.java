@@ -87,6 +87,7 @@ class LiveSheetTest {
             null,
             null,
             null,
+            null,
             null);
     JobStatus status =
         new JobStatus(
@@ -181,7 +182,8 @@ class LiveSheetTest {
             waits,
             null,
             null,
-            kind);
+            kind,
+            kind == null ? null : List.of("south"));
     JobStatus status =
         new JobStatus(
             "t",
