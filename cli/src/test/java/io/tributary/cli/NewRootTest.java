@@ -89,7 +89,7 @@ class NewRootTest extends ExampleFederation {
     await("client receipts list" + NORTH, "patients.");
     found("new");
     SiteConfig before = config("north");
-    SpendAccount.Statement spent = SpendAccount.read(before).statement();
+    SpendAccount.Statement spent = before.readAccount().statement();
     assertThat(spent.withRunsUnderWay()).isGreaterThan(spent.spent());
     List<ReceiptAudit.Finding> receipts = ReceiptAudit.of(before).verify();
 
@@ -103,13 +103,13 @@ class NewRootTest extends ExampleFederation {
 
     assertThat(Kinds.with(config("north"), "coordinator", before.coordinator())).isEqualTo(before);
     assertThat(directory.resolve("north/client.yaml")).content().contains("# our budget");
-    assertThat(SpendAccount.read(before).statement().withRunsUnderWay()).isEqualTo(spent.spent());
+    assertThat(before.readAccount().statement().withRunsUnderWay()).isEqualTo(spent.spent());
     assertThat(run(0, "client jobs" + NORTH)).doesNotContain("approved");
     change("job.yaml", "rounds: 2000", "rounds: 2");
     approve();
     connect("north");
     train();
-    assertThat(SpendAccount.read(before).statement().runs()).hasSize(2);
+    assertThat(before.readAccount().statement().runs()).hasSize(2);
     assertThat(ReceiptAudit.of(before).verify()).containsAll(receipts);
     assertThat(run(0, "audit show --config ~coordinator.yaml"))
         .doesNotContain(receipts.get(0).run());

@@ -1,12 +1,8 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.consent.ApprovalFiles;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.store.HomeLock;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,18 +30,8 @@ public final class Approvals {
       String purpose,
       String reference) {}
 
-  private Approvals(ApprovalFiles files) {
+  public Approvals(ApprovalFiles files) {
     this.files = files;
-  }
-
-  /** Those of a site whose policy asks a steward. */
-  public static Approvals of(SiteConfig site) {
-    if (!SiteDatasets.of(site).hasSteward()) {
-      throw UserErrorException.usage(
-          "this site asks nobody before it takes a job: write `policy: {approval: steward}` into its file, and start it again");
-    }
-    HomeLock.requireOwner(site.homePath());
-    return new Approvals(new ApprovalFiles(site.homePath(), site.audit(Clock.systemUTC())));
   }
 
   /** The job of that digest, unless its file is missing or changed. */

@@ -7,10 +7,8 @@ import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.page.PageCertificate;
 import io.tributary.client.internal.connection.SiteCertificate;
 import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.page.BorrowedTrainer;
 import io.tributary.client.internal.page.SitePage;
 import io.tributary.client.internal.task.TaskRunner;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -116,7 +114,7 @@ public final class ClientAgent implements AutoCloseable {
                   options.untilDone(),
                   options.jitterSeed(),
                   config.privacy()),
-              SiteDatasets.of(config),
+              config.offeredDatasets(),
               trainer,
               home.home(),
               new ClientPorts(
@@ -192,7 +190,7 @@ public final class ClientAgent implements AutoCloseable {
 
   private static String policyDigest(SiteConfig config) {
     Map<String, SitePolicy> byDataset = new TreeMap<>();
-    SiteDatasets.of(config).byName().forEach((name, entry) -> byDataset.put(name, entry.policy()));
+    config.offeredDatasets().byName().forEach((name, entry) -> byDataset.put(name, entry.policy()));
     return Sha256.hex(
         ConfigReader.toCanonicalJson(config.datasets().isEmpty() ? config.policy() : byDataset));
   }
@@ -224,14 +222,7 @@ public final class ClientAgent implements AutoCloseable {
   }
 
   SitePage page(SiteConfig config) {
-    return new SitePage(
-        config,
-        core,
-        core::look,
-        site,
-        certificate::end,
-        audit,
-        job -> new BorrowedTrainer(trainer).explain(config, job, options));
+    return new SitePage(config, core, core::look, site, certificate::end, audit, trainer, options);
   }
 
   /** See {@link ClientCore#whenFinished}. */

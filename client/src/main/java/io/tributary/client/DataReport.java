@@ -9,22 +9,25 @@ import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataReading;
 import io.tributary.client.data.FileLayout;
+import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextLengths;
 import io.tributary.client.data.TokenizedTexts;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.internal.consent.PolicyChecks;
-import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.train.DataForJob;
+import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.wire.SiteCheck;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -118,10 +121,10 @@ public record DataReport(
     TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = data.by(TextModelConfig.BYTES).orElseThrow().copies();
     boolean governed =
-        job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null);
+        job != null && (job.protectsRecords() || site.budgets().covering(job) != null);
     if (governed) {
-      problems.addAll(DataChecks.privateFindings(site, job, data));
-      problems.addAll(DataFindings.ofOtherBudgets(config, job));
+      problems.addAll(privateFindings(site, job, data));
+      problems.addAll(ofOtherBudgets(config, job));
     }
     DataForJob forJob = job == null || governed ? null : forJob(site, job, data);
     DataProblems.ofEmpty(null, reading.emptyTexts()).ifPresent(problems::add);
@@ -333,5 +336,23 @@ public record DataReport(
     // Labels, names of files and what is wrong with them are the data's words.
     out.append(OneLine.of(String.format(Locale.ROOT, format, values), Integer.MAX_VALUE));
     out.append('\n');
+  }
+
+  /** What a site's owner should know of its records for a job that its account governs. */
+  static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
+    ModelTrainer trainer = new ModelTrainer(null, data);
+    SiteCheck check =
+        DataChecks.checkPrivate(job, site.policy(), site.training(), trainer, site.readAccount());
+    if (check.refusal() != null) {
+      return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
+    }
+    return DataFindings.ofRecords(trainer.records(job), site.data().person());
+  }
+
+  /** Lists the data sets under other privacy budgets for which a private job is refused. */
+  static List<DataProblem> ofOtherBudgets(SiteConfig site, JobSpec job) {
+    return BudgetOverlap.inFiles(site, job).stream()
+        .map(why -> new DataProblem(DataProblem.Severity.REFUSED, null, null, why))
+        .toList();
   }
 }

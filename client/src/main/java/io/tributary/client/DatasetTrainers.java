@@ -6,7 +6,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.NumericTable;
-import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessTrainer;
@@ -64,7 +63,7 @@ final class DatasetTrainers {
           });
     }
     demandsPrivacy =
-        Budgets.of(config).covering(name) != null || config.policy().maxEpsilon() != null;
+        config.budgets().covering(name) != null || config.policy().maxEpsilon() != null;
     for (TrainerRules rules : config.trainers()) {
       ProgramFile program = ProgramFile.of(Path.of(rules.program()));
       if (rules.kind() != TrainerRules.Kind.PROCESS) {

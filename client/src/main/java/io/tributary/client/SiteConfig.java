@@ -5,10 +5,14 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.TrustedSites;
 import io.tributary.client.internal.datasets.DatasetChecks;
 import io.tributary.client.internal.datasets.DatasetReader;
+import io.tributary.client.internal.privacy.Budgets;
+import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.terms.DatasetNames;
+import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.EngineRules;
 import io.tributary.common.access.SignOnChecks;
 import io.tributary.common.audit.Audit;
@@ -20,6 +24,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.store.HomeLock;
 import io.tributary.common.system.HostLibraries;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -32,6 +37,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -422,6 +428,56 @@ public record SiteConfig(
       keys.remove("engine"); // trainers bring their own
     }
     return Kinds.create(SiteConfig.class, keys);
+  }
+
+  /** This site without its other data sets, so that they are not read, and may be broken. */
+  public SiteConfig withOnly(String name) {
+    SiteConfig view = forDataset(name);
+    Map<String, Object> keys = Kinds.parameters(view);
+    Dataset dataset = datasets.get(name);
+    keys.put("datasets", dataset == null ? Map.of() : Map.of(name, dataset));
+    if (dataset != null) {
+      keys.keySet().removeAll(Set.of("data", "trainers"));
+    }
+    if (view.data() == null) {
+      keys.remove("engine"); // trainers bring their own
+    }
+    return Kinds.create(SiteConfig.class, keys);
+  }
+
+  /** All data sets, the default one too, each with its policy. */
+  public SiteDatasets offeredDatasets() {
+    Map<String, SiteDatasets.Entry> all = new TreeMap<>();
+    if (hasDefaultDataset()) {
+      all.put(DatasetNames.DEFAULT, new SiteDatasets.Entry(policy, data, null));
+    }
+    datasets.forEach((name, dataset) ->
+        all.put(
+            name,
+            new SiteDatasets.Entry(
+                Objects.requireNonNullElse(dataset.policy(), policy),
+                dataset.data(),
+                dataset.privacy())));
+    return new SiteDatasets(policy, all);
+  }
+
+  public Budgets budgets() {
+    return new Budgets(privacy, offeredDatasets());
+  }
+
+  /** Reads what this site has spent, also while its client runs. */
+  public SpendAccount readAccount() {
+    return SpendAccount.read(homePath(), budgets());
+  }
+
+  /** The steward's decisions, if a policy asks for them. */
+  public Approvals approvals() {
+    if (!offeredDatasets().hasSteward()) {
+      throw UserErrorException.usage(
+          "this site asks nobody before it takes a job: write `policy: {approval: steward}` into its file, and start it again");
+    }
+    HomeLock.requireOwner(homePath());
+    return new Approvals(new ApprovalFiles(homePath(), audit(Clock.systemUTC())));
   }
 
   private boolean hasDefaultDataset() {

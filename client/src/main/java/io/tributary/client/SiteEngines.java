@@ -2,7 +2,6 @@ package io.tributary.client;
 
 import io.tributary.client.internal.home.RunPrecisions;
 import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TaskOrder;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.process.TorchTrainer;
@@ -35,7 +34,8 @@ final class SiteEngines {
 
   /** Decides whether the site computes with PyTorch, which may start a process to ask it. */
   void choose(SiteConfig config) {
-    if (SiteDatasets.of(config).byName().values().stream().anyMatch(entry -> entry.source() != null)
+    if (config.offeredDatasets().byName().values().stream()
+            .anyMatch(entry -> entry.source() != null)
         && TorchTrainer.choose(
                 config.engine(),
                 new ModelTrainer(engine),

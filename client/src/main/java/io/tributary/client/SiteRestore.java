@@ -1,7 +1,6 @@
 package io.tributary.client;
 
 import io.tributary.client.internal.home.SpendFile;
-import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.NoisePlan;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.storage.ClientStorage;
@@ -145,13 +144,13 @@ public final class SiteRestore {
    * @throws UserErrorException if no restore was noticed
    */
   public static List<String> accept(SiteConfig site, Clock clock) {
-    if (SpendAccount.read(site).lostRuns().isEmpty()) {
+    if (site.readAccount().lostRuns().isEmpty()) {
       throw UserErrorException.refused(
           "the coordinator has shown nothing that the spend file lacks, so nothing was changed: start the client, which compares the two when it connects");
     }
     try (HomeLock lock = HomeLock.acquire(site.homePath());
         Audit audit = site.audit(clock)) {
-      SpendAccount account = SpendAccount.open(lock.home(), Budgets.of(site), clock);
+      SpendAccount account = SpendAccount.open(lock.home(), site.budgets(), clock);
       List<String> runs = account.lostRuns();
       runs.forEach(run -> audit.require(Audit.user(), "accepted-restore", "run", run));
       account.chargeLost();

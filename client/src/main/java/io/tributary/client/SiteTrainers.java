@@ -109,7 +109,7 @@ public final class SiteTrainers implements LocalTrainer {
 
   private void openDatasets(SiteConfig config, TrainingEngine engine) {
     List<UserErrorException> faults = new ArrayList<>();
-    for (String name : SiteDatasets.of(config).byName().keySet()) {
+    for (String name : config.offeredDatasets().byName().keySet()) {
       SiteConfig view = config.forDataset(name);
       datasets.put(
           name,

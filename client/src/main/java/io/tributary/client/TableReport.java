@@ -9,7 +9,6 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.internal.analysis.ReleaseGate;
-import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.task.DataFindings;
 import io.tributary.client.train.ModelTrainer;
@@ -117,9 +116,9 @@ public record TableReport(
       TableColumns read = new TableColumns(table, null, job.analysis());
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       review = new Review(List.of(), read.proposals(), null, null);
-    } else if (job != null && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
-      problems.addAll(DataChecks.privateFindings(site, job, data));
-      problems.addAll(DataFindings.ofOtherBudgets(config, job));
+    } else if (job != null && (job.protectsRecords() || site.budgets().covering(job) != null)) {
+      problems.addAll(DataReport.privateFindings(site, job, data));
+      problems.addAll(DataReport.ofOtherBudgets(config, job));
       review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);
       problems.addAll(review.problems());
     } else if (job != null) {

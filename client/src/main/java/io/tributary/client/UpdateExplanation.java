@@ -9,8 +9,8 @@ import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.HeadSumsReview;
 import io.tributary.client.internal.consent.PolicyChecks;
 import io.tributary.client.internal.consent.TrustedSites;
+import io.tributary.client.internal.page.BorrowedTrainer;
 import io.tributary.client.internal.privacy.BudgetOverlap;
-import io.tributary.client.internal.privacy.Budgets;
 import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.client.internal.task.DataChecks;
 import io.tributary.client.internal.terms.MetricNames;
@@ -185,6 +185,15 @@ public record UpdateExplanation(
         "the private key and this site's configuration");
   }
 
+  /** What {@code client explain} would say, from the trainer of a site that runs. */
+  public static UpdateExplanation ofRunning(
+      SiteConfig config, LocalTrainer trainer, JobSpec job, AgentOptions options) {
+    // The site's own program does one thing at a time, so a second one is asked.
+    return job.model().external() != null
+        ? of(config, job)
+        : of(config, new BorrowedTrainer(trainer), job, options.limits(), options.clock());
+  }
+
   /**
    * Explains a job at the site of a configuration: reads its certificate and its data.
    *
@@ -197,7 +206,7 @@ public record UpdateExplanation(
   /** The same for a site that runs with these options, such as a trainer of its own. */
   public static UpdateExplanation of(SiteConfig config, JobSpec job, AgentOptions options) {
     try (LocalTrainer trainer =
-        options.trainers().open(SiteDatasets.only(config, SiteDatasets.nameIn(job)))) {
+        options.trainers().open(config.withOnly(SiteDatasets.nameIn(job)))) {
       List<String> overlaps = BudgetOverlap.inFiles(config, job);
       if (!overlaps.isEmpty()) {
         throw new TaskRefusedException(String.join("; ", overlaps));
@@ -215,7 +224,7 @@ public record UpdateExplanation(
     SiteConfig config = site.forDataset(job.dataset());
     TlsMaterial identity = config.tls().load(clock);
     SiteName name = identity.site();
-    SiteDatasets.of(site)
+    site.offeredDatasets()
         .objection(job, name)
         .ifPresent(why -> {
           throw new TaskRefusedException(why);
@@ -224,10 +233,9 @@ public record UpdateExplanation(
       return ofAnalysis(identity, config, trainer, job, limits);
     }
     SitePolicy policy = config.policy();
-    if (!job.asksStatistics()
-        && (job.protectsRecords() || Budgets.of(site).covering(job) != null)) {
+    if (!job.asksStatistics() && (job.protectsRecords() || site.budgets().covering(job) != null)) {
       return Kinds.with(
-          ofPrivate(name, config, SpendAccount.read(site), trainer, job, limits),
+          ofPrivate(name, config, site.readAccount(), trainer, job, limits),
           "masks",
           masks(identity, policy, job));
     }

@@ -142,11 +142,10 @@ final class NamedDatasetsTest extends AskedSite {
     train(privateJob("a", "dataset: small"), 1);
     assertThat(ask(privateJob("b", "dataset: large"))).contains("REFUSES", "budget");
     train(privateJob("c", "dataset: own"), 1);
-    assertThat(SpendAccount.read(config).statement("own").runs())
+    assertThat(config.readAccount().statement("own").runs())
         .extracting(SpendAccount.Entry::run)
         .containsExactly("c.0123abcd");
-    assertThat(SpendAccount.read(read(site.replace("own", "new"))).statement("new").runs())
-        .hasSize(1);
+    assertThat(read(site.replace("own", "new")).readAccount().statement("new").runs()).hasSize(1);
   }
 
   @Test
@@ -160,11 +159,10 @@ final class NamedDatasetsTest extends AskedSite {
     start("data: large.csv\ndatasets: {other: nearly.csv}");
     peer.expect(MessageCase.LOG_REQUEST);
     train(privateJob("b", ""), 1);
-    assertThat(SpendAccount.read(read(moved.formatted("small.csv"))).statement("own").runs())
+    assertThat(read(moved.formatted("small.csv")).readAccount().statement("own").runs())
         .extracting(SpendAccount.Entry::run)
         .containsExactly("a.0123abcd");
-    assertThat(SpendAccount.read(read(moved.formatted("large.csv"))).statement("own").runs())
-        .hasSize(2);
+    assertThat(read(moved.formatted("large.csv")).readAccount().statement("own").runs()).hasSize(2);
   }
 
   private static final String TWO_BUDGETS =
@@ -219,7 +217,7 @@ final class NamedDatasetsTest extends AskedSite {
     start(
         "data: small.csv\ndatasets: {own: {path: large.csv, privacy: {epsilon: 9, delta: 1.0e-5}}}");
     train(privateJob("a", "dataset: own"), 1);
-    double spent = SpendAccount.read(config).statement("own").spent();
+    double spent = config.readAccount().statement("own").spent();
     assertThat(spent).isGreaterThan(1);
     assertThat(agent.page(config).sheet(null).toString())
         .contains(

@@ -2,7 +2,6 @@ package io.tributary.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
@@ -38,11 +37,11 @@ final class SiteAnswersTest extends AskedSite {
     assertThat(ask(job("others", "sites: [south]")))
         .isEqualTo("REFUSES the job's sites do not name this site");
     assertThat(ask(job("ours", ""))).startsWith("REFUSES").contains("no column for x");
-    assertThat(Approvals.of(config).list()).isEmpty();
+    assertThat(config.approvals().list()).isEmpty();
 
     Files.move(mended, file, StandardCopyOption.ATOMIC_MOVE);
     assertThat(answer()).startsWith("WAITS");
-    assertThat(Approvals.of(config).list())
+    assertThat(config.approvals().list())
         .extracting(job -> job.name() + " by " + job.submittedBy())
         .containsExactly("ours by ada");
   }
@@ -73,7 +72,7 @@ final class SiteAnswersTest extends AskedSite {
     assertThat(ask(job("kind", "dataset: notes"))).contains("REFUSES", "reads a table");
     Files.delete(directory.resolve("t.csv"));
     assertThat(ask(job("gone", "dataset: rows"))).contains("REFUSES", "is gone");
-    assertThat(Approvals.of(config).list()).isEmpty();
+    assertThat(config.approvals().list()).isEmpty();
   }
 
   @Test
@@ -85,7 +84,7 @@ final class SiteAnswersTest extends AskedSite {
         Envelope.newBuilder()
             .setLogEntries(LogEntries.newBuilder().setRunId(run(first)).setEnded(true)));
     catalogue();
-    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isFalse();
+    assertThat(config.readAccount().statement().runs().get(0).underWay()).isFalse();
   }
 
   @Test
@@ -96,14 +95,14 @@ final class SiteAnswersTest extends AskedSite {
     Farewell.Builder end = Farewell.newBuilder().setRunId(run(first));
     peer.send(Envelope.newBuilder().setFarewell(end.setMayResume(true)));
     assertThat(ask(privateJob("second", ""))).contains("REFUSES", "budget");
-    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isTrue();
+    assertThat(config.readAccount().statement().runs().get(0).underWay()).isTrue();
 
     start(BUDGET);
     peer.expect(Envelope.MessageCase.LOG_REQUEST);
     assertThat(ask(first)).isEqualTo("AGREES");
     peer.send(Envelope.newBuilder().setFarewell(end.setMayResume(false)));
     catalogue();
-    assertThat(SpendAccount.read(config).statement().runs().get(0).underWay()).isFalse();
+    assertThat(config.readAccount().statement().runs().get(0).underWay()).isFalse();
   }
 
   @Test

@@ -80,7 +80,7 @@ class SitePolicyTest {
   void onlyTheApprovedBytesAreTrainedOnAndNoJobBringsACommand() throws Exception {
     try (SiteUnderTest site = site("approval: steward")) {
       FakeCoordinator.Peer peer = site.coordinator().awaitSite();
-      Approvals approvals = Approvals.of(config);
+      Approvals approvals = config.approvals();
       approvals.shown(job, Sha256.hex(job.toJson()));
       approvals.decide(approvals.find(job.name()), true, null);
       String json = new String(job.toJson(), UTF_8);

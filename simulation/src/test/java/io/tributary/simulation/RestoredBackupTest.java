@@ -10,7 +10,6 @@ import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteRestore;
-import io.tributary.client.internal.privacy.SpendAccount;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
@@ -132,7 +131,7 @@ class RestoredBackupTest {
   }
 
   private double spent() throws IOException {
-    return SpendAccount.read(site(1)).statement().spent();
+    return site(1).readAccount().statement().spent();
   }
 
   @Test

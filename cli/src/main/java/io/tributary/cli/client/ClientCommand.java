@@ -28,7 +28,6 @@ import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.client.internal.consent.ReviewOpening;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.train.TaskRefusedException;
@@ -201,7 +200,7 @@ final class ClientCommand extends Noun {
           stated == null
                   || site.forDataset(stated.dataset()).policy().approval()
                       == SitePolicy.Approval.STEWARD
-              ? Approvals.of(site)
+              ? site.approvals()
               : null;
       String known = offered == null ? null : requireNonNull(approvals).find(offered).digest();
       JobSpec spec = stated != null ? stated : requireNonNull(approvals).job(known).orElseThrow();
@@ -281,7 +280,7 @@ final class ClientCommand extends Noun {
   static final class ListJobs extends SiteQuestion {
     @Override
     public Integer call() {
-      List<Approvals.Entry> jobs = Approvals.of(site()).list();
+      List<Approvals.Entry> jobs = site().approvals().list();
       return output.print(
           jobs,
           out -> {
@@ -316,7 +315,7 @@ final class ClientCommand extends Noun {
       Approvals approvals;
       Approvals.Entry found;
       try {
-        approvals = Approvals.of(site);
+        approvals = site.approvals();
         found = approvals.find(job);
       } catch (UserErrorException e) {
         return decideAfterwards(site, approved, e);
@@ -336,7 +335,7 @@ final class ClientCommand extends Noun {
       }
       HomeLock.requireOwner(site.homePath());
       ApprovalFiles files = new ApprovalFiles(site.homePath(), site.audit(Clock.systemUTC()));
-      if (files.job(finished.digest()).isPresent() && SiteDatasets.of(site).hasSteward()) {
+      if (files.job(finished.digest()).isPresent() && site.offeredDatasets().hasSteward()) {
         throw unknown; // the name stands for several jobs
       }
       files.decide(Audit.user(), finished, approved, reason);

@@ -25,7 +25,7 @@ final class ClientRestoreCommand extends SiteQuestion {
   public Integer call() {
     SiteConfig site = site();
     List<String> charged = SiteRestore.accept(site, Clock.systemUTC());
-    SpendAccount account = SpendAccount.read(site);
+    SpendAccount account = site.readAccount();
     SpendAccount.Statement now = account.statement(account.mostSpentDataset());
     return output.print(
         new Accepted(charged, now.spent(), now.budget()),

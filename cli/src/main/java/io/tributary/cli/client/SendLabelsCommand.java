@@ -26,7 +26,7 @@ final class SendLabelsCommand extends SiteQuestion {
   @Override
   public Integer call() {
     SiteConfig site = site();
-    Approvals.Entry found = Approvals.of(site).find(job);
+    Approvals.Entry found = site.approvals().find(job);
     Set<String> sent =
         new LabelFiles(site.homePath(), site.audit(Clock.systemUTC())).send(Audit.user(), found);
     return output.print(

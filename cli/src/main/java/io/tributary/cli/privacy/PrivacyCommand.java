@@ -332,13 +332,21 @@ public final class PrivacyCommand extends Noun {
             "--add needs --noise, and a name of 1 to 63 of a-z 0-9 . _ -");
         requireNoise("--judge-noise", judgeNoise);
         SpendAccount.add(
-            site, add, steps.rounds, steps.noise, steps.rate(), steps.steps, judgeNoise);
+            site.home(),
+            site.training(),
+            site.budgets(),
+            add,
+            steps.rounds,
+            steps.noise,
+            steps.rate(),
+            steps.steps,
+            judgeNoise);
       } else {
         Usage.require(
             steps.noise == null && steps.steps == null && judgeNoise == null,
             "--noise and --steps go with --add NAME: nothing was entered");
       }
-      SpendAccount account = SpendAccount.read(site);
+      SpendAccount account = site.readAccount();
       SpendAccount.Statement statement =
           dataset == null ? account.statement() : account.statement(dataset);
       site.datasets()

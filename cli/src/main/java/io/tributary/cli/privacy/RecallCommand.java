@@ -12,7 +12,6 @@ import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.data.SiteData;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.recall.Recall;
 import io.tributary.client.recall.RecallReport;
@@ -217,7 +216,7 @@ final class RecallCommand extends Verb {
       return stated;
     }
     Map<String, Object> keys = new HashMap<>();
-    SiteDatasets.of(site()).sourceFor(job).map(Kinds::parameters).ifPresent(keys::putAll);
+    site().offeredDatasets().sourceFor(job).map(Kinds::parameters).ifPresent(keys::putAll);
     keys.keySet().removeAll(text == null ? Set.of("path") : Set.of("path", "text"));
     keys.putAll(stated.layout());
     return new DataOptions(null, keys, null, null);

@@ -71,7 +71,7 @@ final class RootChange {
               .formatted(file));
     }
     SpendAccount account =
-        SpendAccount.read(before); // a damaged one stops us before the secret is spent
+        before.readAccount(); // a damaged one stops us before the secret is spent
     X509Certificate left = PemFiles.certificates(directory.resolve(CertificateFiles.ROOT)).get(0);
     boolean keepsCa = route.isIngress() && route.httpsCa() == null;
     SiteConfig.Coordinator coordinator =

@@ -6,7 +6,6 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.home.SpendFile;
-import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.common.base.CachedStarts;
 import io.tributary.common.config.OneLine;
@@ -94,7 +93,7 @@ public final class SiteComparison {
     JobSpec job = finished.job();
     DataSource source =
         Require.stated(
-            SiteDatasets.of(site).sourceFor(job).orElse(null),
+            site.offeredDatasets().sourceFor(job).orElse(null),
             "the site's file no longer states %s, which the job trained on: state it again"
                 .formatted(job.dataset() == null ? "data" : "datasets." + job.dataset()));
     SiteData data = SiteData.read(source, site.tokenizerPath());

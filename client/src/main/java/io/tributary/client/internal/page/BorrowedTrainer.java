@@ -1,8 +1,5 @@
 package io.tributary.client.internal.page;
 
-import io.tributary.client.AgentOptions;
-import io.tributary.client.SiteConfig;
-import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
@@ -23,13 +20,6 @@ import java.util.List;
  * run beside a task is called.
  */
 public record BorrowedTrainer(LocalTrainer running) implements LocalTrainer {
-  /** What {@code client explain} would say. */
-  public UpdateExplanation explain(SiteConfig config, JobSpec job, AgentOptions options) {
-    // The site's own program does one thing at a time, so a second one is asked.
-    return job.model().external() != null
-        ? UpdateExplanation.of(config, job)
-        : UpdateExplanation.of(config, this, job, options.limits(), options.clock());
-  }
 
   /** By a check, because a real plan takes up changed data under the task at hand. */
   @Override

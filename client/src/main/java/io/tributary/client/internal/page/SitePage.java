@@ -3,6 +3,7 @@ package io.tributary.client.internal.page;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientCore;
 import io.tributary.client.ClientStatus;
 import io.tributary.client.SiteConfig;
@@ -22,10 +23,10 @@ import io.tributary.client.internal.terms.MetricNames;
 import io.tributary.client.internal.terms.PrivateTerms;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.internal.terms.UpdateTerms;
+import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.exchange.JobNoise;
-import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.ScoreWords;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
@@ -49,7 +50,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -81,15 +81,16 @@ public final class SitePage implements PageServer.Subject {
       SiteName site,
       Supplier<Instant> certificateEnd,
       Audit audit,
-      Function<JobSpec, UpdateExplanation> explain) {
+      LocalTrainer trainer,
+      AgentOptions options) {
     this.reviews =
         new JobReviews(
             new ApprovalFiles(config.homePath(), audit),
             new LabelFiles(config.homePath(), audit),
-            explain);
+            job -> UpdateExplanation.ofRunning(config, trainer, job, options));
     this.audit = audit;
     this.config = config;
-    this.datasets = SiteDatasets.of(config);
+    this.datasets = config.offeredDatasets();
     this.core = core;
     this.agent = agent;
     this.site = site;

@@ -68,7 +68,7 @@ public final class BudgetOverlap {
 
   /** The data sets that another budget covers than the job's, if the site reads both itself. */
   public List<String> underOtherBudgets(JobSpec job) {
-    Map<String, SiteDatasets.Entry> others = new TreeMap<>(SiteDatasets.of(site).byName());
+    Map<String, SiteDatasets.Entry> others = new TreeMap<>(site.offeredDatasets().byName());
     others.values().removeIf(entry -> entry.source() == null);
     SiteDatasets.Entry own = others.remove(SiteDatasets.nameIn(job));
     others
@@ -127,6 +127,6 @@ public final class BudgetOverlap {
   }
 
   private boolean hasSpent(String name) {
-    return !SpendAccount.read(site).statement(name).runs().isEmpty();
+    return !site.readAccount().statement(name).runs().isEmpty();
   }
 }

@@ -1,7 +1,6 @@
 package io.tributary.client.internal.privacy;
 
 import io.tributary.client.SiteBudget;
-import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.internal.terms.SiteDatasets;
@@ -18,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
-  public static Budgets of(SiteConfig site) {
-    return new Budgets(site.privacy(), SiteDatasets.of(site));
-  }
 
   public static Budgets single(@Nullable SiteBudget budget) {
     return new Budgets(budget, SiteDatasets.single(SitePolicy.DEFAULT));

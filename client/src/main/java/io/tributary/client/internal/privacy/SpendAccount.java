@@ -5,7 +5,7 @@ import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.SiteBudget;
-import io.tributary.client.SiteConfig;
+import io.tributary.client.SiteTraining;
 import io.tributary.client.data.Records;
 import io.tributary.client.internal.home.SiteHome;
 import io.tributary.client.internal.home.SpendFile;
@@ -134,11 +134,10 @@ public final class SpendAccount {
   }
 
   /** Reads a site's account to look at it, also while its client runs. */
-  public static SpendAccount read(SiteConfig site) {
-    return SiteHome.lacksAccount(site.homePath())
-        ? new SpendAccount(null, SpendFile.newSecret(), Budgets.of(site), Clock.systemUTC())
-        : new SpendAccount(
-            new SpendFile(site.homePath()), null, Budgets.of(site), Clock.systemUTC());
+  public static SpendAccount read(Path home, Budgets budgets) {
+    return SiteHome.lacksAccount(home)
+        ? new SpendAccount(null, SpendFile.newSecret(), budgets, Clock.systemUTC())
+        : new SpendAccount(new SpendFile(home), null, budgets, Clock.systemUTC());
   }
 
   /**
@@ -157,21 +156,23 @@ public final class SpendAccount {
    * @param judgeSigma noise of one evaluation a round; null for none
    */
   public static void add(
-      SiteConfig site,
+      String home,
+      SiteTraining training,
+      Budgets budgets,
       String name,
       int rounds,
       double sigma,
       double rate,
       int steps,
       Double judgeSigma) {
-    try (HomeLock lock = HomeLock.acquire(site.homePath())) {
-      SiteHome.keepThreads(lock.home(), TrainingChoices.threadsOrAllCores(site.training()));
+    try (HomeLock lock = HomeLock.acquire(Path.of(home))) {
+      SiteHome.keepThreads(lock.home(), TrainingChoices.threadsOrAllCores(training));
       var unusedMade = SiteHome.open(lock.home());
-      open(lock.home(), Budgets.of(site), Clock.systemUTC())
+      open(lock.home(), budgets, Clock.systemUTC())
           .write(Line.missing(name, rounds, sigma, rate, steps, judgeSigma));
     } catch (IOException e) {
       throw failed(
-          "the line was not written (" + OneLine.of(e) + "): check the disk of " + site.home(), e);
+          "the line was not written (" + OneLine.of(e) + "): check the disk of " + home, e);
     }
   }
 

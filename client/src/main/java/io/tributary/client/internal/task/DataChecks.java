@@ -1,10 +1,7 @@
 package io.tributary.client.internal.task;
 
-import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.SiteTraining;
-import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
 import io.tributary.client.internal.analysis.ReleaseGate;
 import io.tributary.client.internal.analysis.SiteAnalysis;
 import io.tributary.client.internal.consent.JobExaminer.Finding;
@@ -16,7 +13,6 @@ import io.tributary.client.internal.terms.TrainingChoices;
 import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.Kinds;
@@ -216,17 +212,6 @@ public final class DataChecks {
           Checked.kindOf(e, tellsCount ? Kind.UNFIT_RECORDS : Kind.UNFIT),
           e);
     }
-  }
-
-  /** What a site's owner should know of its records for a job that its account governs. */
-  public static List<DataProblem> privateFindings(SiteConfig site, JobSpec job, SiteData data) {
-    ModelTrainer trainer = new ModelTrainer(null, data);
-    SiteCheck check =
-        checkPrivate(job, site.policy(), site.training(), trainer, SpendAccount.read(site));
-    if (check.refusal() != null) {
-      return List.of(new DataProblem(DataProblem.Severity.REFUSED, null, null, check.refusal()));
-    }
-    return DataFindings.ofRecords(trainer.records(job), site.data().person());
   }
 
   static PrivateData records(JobSpec job, LocalTrainer trainer) {

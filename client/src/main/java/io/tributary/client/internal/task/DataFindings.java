@@ -1,12 +1,10 @@
 package io.tributary.client.internal.task;
 
-import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.internal.privacy.BudgetOverlap;
 import io.tributary.client.train.DataForJob;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
@@ -76,7 +74,7 @@ public final class DataFindings {
     }
   }
 
-  static List<DataProblem> ofRecords(PrivateData data, String person) {
+  public static List<DataProblem> ofRecords(PrivateData data, String person) {
     List<DataProblem> findings = new ArrayList<>(data.findings().get());
     Records records = data.records();
     if (records.copies() > 0) {
@@ -92,13 +90,6 @@ public final class DataFindings {
                   .formatted(records.nameless(), person, records.count())));
     }
     return findings;
-  }
-
-  /** Lists the data sets under other privacy budgets for which a private job is refused. */
-  public static List<DataProblem> ofOtherBudgets(SiteConfig site, JobSpec job) {
-    return BudgetOverlap.inFiles(site, job).stream()
-        .map(why -> new DataProblem(Severity.REFUSED, null, null, why))
-        .toList();
   }
 
   /** Lists why a job on texts could not be planned. */

@@ -1,10 +1,8 @@
 package io.tributary.client.internal.terms;
 
 import io.tributary.client.SiteBudget;
-import io.tributary.client.SiteConfig;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.data.DataSource;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import java.util.Collections;
@@ -42,37 +40,6 @@ public record SiteDatasets(SitePolicy sitePolicy, Map<String, Entry> byName) {
   /** Those of a site whose trainer brings its one data set. */
   public static SiteDatasets single(SitePolicy policy) {
     return new SiteDatasets(policy, Map.of(DatasetNames.DEFAULT, new Entry(policy, null, null)));
-  }
-
-  public static SiteDatasets of(SiteConfig site) {
-    Map<String, Entry> all = new TreeMap<>();
-    if (site.data() != null || !site.trainers().isEmpty() || site.datasets().isEmpty()) {
-      all.put(DatasetNames.DEFAULT, new Entry(site.policy(), site.data(), null));
-    }
-    site.datasets()
-        .forEach((name, dataset) ->
-            all.put(
-                name,
-                new Entry(
-                    Objects.requireNonNullElse(dataset.policy(), site.policy()),
-                    dataset.data(),
-                    dataset.privacy())));
-    return new SiteDatasets(site.policy(), all);
-  }
-
-  /** The site without its other data sets, so that they are not read, and may be broken. */
-  public static SiteConfig only(SiteConfig site, String name) {
-    SiteConfig view = site.forDataset(name);
-    Map<String, Object> keys = Kinds.parameters(view);
-    SiteConfig.Dataset dataset = site.datasets().get(name);
-    keys.put("datasets", dataset == null ? Map.of() : Map.of(name, dataset));
-    if (dataset != null) {
-      keys.keySet().removeAll(Set.of("data", "trainers"));
-    }
-    if (view.data() == null) {
-      keys.remove("engine"); // trainers bring their own
-    }
-    return Kinds.create(SiteConfig.class, keys);
   }
 
   public boolean hasNamed() {
