@@ -3,6 +3,7 @@ package io.tributary.client;
 import static io.tributary.client.SiteTrainers.LOG;
 import static io.tributary.common.config.UserErrorException.failed;
 
+import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.NumericTable;
@@ -54,7 +55,7 @@ final class DatasetTrainers {
 
   /** Reads and checks the data and programs in one data set's view of the site's file. */
   DatasetTrainers(SiteConfig config, String name, TrainingEngine engine, GatedStatistics gated) {
-    if ((config.data() != null && !config.data().holdsTable())
+    if ((config.data() != null && !DataReader.holdsTable(config.data()))
         || config.trainers().stream()
             .anyMatch(rules -> rules.kind() != TrainerRules.Kind.PROCESS)) {
       TrainingEngine.missingLibrary()
@@ -137,7 +138,7 @@ final class DatasetTrainers {
   }
 
   Optional<DataSource> table() {
-    return Optional.ofNullable(source).filter(DataSource::holdsTable);
+    return Optional.ofNullable(source).filter(DataReader::holdsTable);
   }
 
   /** Its refusals follow from the site's file and its engines alone. */

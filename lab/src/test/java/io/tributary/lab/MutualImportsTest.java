@@ -32,7 +32,7 @@ class MutualImportsTest {
           "CoordinatorCore and ServedJobs", "The room takes the nested Options and Ports.",
           "Checkpoint and CheckpointModel", "The room chooses by the nested Checkpoint.Family.",
           "Checkpoint and Families", "The room finds the nested Checkpoint.Family.",
-          "DataFormat and FileFormats", "DataFormat.at returns the format that the room detects.",
+          "DataFormat and FileFormats", "FileFormats.at returns the format that the room detects.",
           "DataSource and ConversationFiles",
               "DataSource.asConversations reads the source's files.",
           "DataSource and SourceKeys", "DataSource.holdsTable detects the source's format.",

@@ -24,6 +24,7 @@ import io.tributary.client.SitePolicy;
 import io.tributary.client.TableReport;
 import io.tributary.client.UpdateExplanation;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataReader;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.internal.consent.ApprovalFiles;
 import io.tributary.client.internal.consent.JobDifferences;
@@ -444,7 +445,7 @@ final class ClientCommand extends Noun {
         throw UserErrorException.refused("this site would refuse the job: " + e.getMessage(), e);
       }
       SiteConfig reported = spec == null ? site : all; // a job chooses its data set itself
-      if (site.data() != null && site.data().holdsTable()) {
+      if (site.data() != null && DataReader.holdsTable(site.data())) {
         TableReport found = TableReport.of(reported, spec);
         boolean couldTrain =
             file != null

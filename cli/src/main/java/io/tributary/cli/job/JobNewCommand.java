@@ -14,6 +14,7 @@ import io.tributary.client.data.Table;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
@@ -253,7 +254,7 @@ final class JobNewCommand extends Verb {
     return (objective == Objective.CLASSIFICATION || objective == Objective.REGRESSION)
         && from != null
         && label != null
-        && DataFormat.at(from) != DataFormat.IMAGES
+        && FileFormats.at(from) != DataFormat.IMAGES
         && (tables.stated().excludesTexts()
             || new TextCorpus(tables.texts(from, null, label)).hasNoTextColumn());
   }
@@ -273,7 +274,7 @@ final class JobNewCommand extends Verb {
 
   /** A wide table is one of measurements, unless the command asks for a pretrained model. */
   private Optional<ImageCorpus> images() {
-    if (tables.stated().excludesTexts() && DataFormat.at(from) != DataFormat.IMAGES) {
+    if (tables.stated().excludesTexts() && FileFormats.at(from) != DataFormat.IMAGES) {
       return Optional.empty();
     }
     ImageCorpus corpus = new ImageCorpus(tables.stated().images(from, label), DataRules.DEFAULT);

@@ -1,7 +1,6 @@
 package io.tributary.cli.predict;
 
 import io.tributary.cli.Usage;
-import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
@@ -34,7 +33,7 @@ final class ImageRows {
     Optional<ImageColumns> table =
         Files.isDirectory(path) ? Optional.empty() : ImageColumns.of(stated);
     Usage.require(
-        table.isPresent() || !FileFormats.hasRows(DataFormat.at(path)) || !Files.exists(path),
+        table.isPresent() || !FileFormats.at(path).hasRows() || !Files.exists(path),
         "the model reads images, but no column of "
             + path
             + " names image files that are there: name that column by --image");

@@ -11,6 +11,7 @@ import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.CtrlC;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFormat;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
@@ -393,7 +394,7 @@ public final class SimulateCommand extends Verb {
   public List<List<String>> needingConsent() {
     boolean query =
         Stream.of(data, test)
-            .anyMatch(path -> path != null && DataFormat.at(path) == DataFormat.SQL);
+            .anyMatch(path -> path != null && FileFormats.at(path) == DataFormat.SQL);
     return options().stream()
         .filter(
             each -> !FOR_FILES.contains(each.get(0)) || (query && OF_QUERIES.contains(each.get(0))))

@@ -1,10 +1,7 @@
 package io.tributary.client.data;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.model.KebabCase;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /** In what shape a site keeps its texts; {@code data.format} of its file. */
 public enum DataFormat {
@@ -30,19 +27,12 @@ public enum DataFormat {
   @JsonProperty("conll")
   CONLL;
 
-  /** The format of what is at a path, unless it is stated: by directory and ending. */
-  public static DataFormat at(Path path) {
-    if (Pictures.areAt(path)) {
-      return IMAGES;
-    }
-    if (Files.isDirectory(path)) {
-      return FOLDERS;
-    }
-    return FileFormats.ofFile(path);
+  public boolean hasRows() {
+    return this == CSV || this == JSON_LINES;
   }
 
   /** Whether texts are chosen from named columns or keys. */
-  boolean hasColumns() {
+  public boolean hasColumns() {
     return this != TEXT && this != FOLDERS && this != CONLL;
   }
 

@@ -2,6 +2,7 @@ package io.tributary.client.data;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
@@ -69,8 +70,9 @@ public final class DataReader {
       SiteColumn sites,
       DamagedRecords damaged,
       LongWork progress) {
-    DataSource source = stated.asConversations().orElseGet(() -> SourceKeys.completed(stated));
-    if (source.holdsTable()) {
+    DataSource source =
+        ConversationFiles.detect(stated).orElseGet(() -> SourceKeys.completed(stated));
+    if (holdsTable(source)) {
       throw new UserErrorException(
           Kind.USAGE,
           "data.text is missing: data.format is %s, so name the column with the text (or state data.format: text)"
@@ -176,8 +178,7 @@ public final class DataReader {
 
   /** A directory is never taken for a table by its files, so its owner may have meant another. */
   private static void warnOfTables(DataSource stated, List<Path> files, DataProblems problems) {
-    long tables =
-        files.stream().filter(file -> FileFormats.hasRows(FileFormats.ofFile(file))).count();
+    long tables = files.stream().filter(file -> FileFormats.ofFile(file).hasRows()).count();
     if (stated.format() == null && tables > 0 && Files.isDirectory(SourceKeys.location(stated))) {
       problems.warn(
           null,
@@ -205,5 +206,12 @@ public final class DataReader {
           .forEach(own ->
               problems.warn(null, "data.labels maps " + own + " but no text here has that label"));
     }
+  }
+
+  /** Whether what is there has columns, none of which is named as a text. */
+  public static boolean holdsTable(DataSource source) {
+    return source.text() == null
+        && ConversationFiles.detect(source).isEmpty()
+        && SourceKeys.completed(source).format().hasColumns();
   }
 }

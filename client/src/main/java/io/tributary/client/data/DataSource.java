@@ -4,9 +4,6 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.tributary.client.data.cells.Vocabulary;
-import io.tributary.client.data.internal.conversations.ConversationFiles;
-import io.tributary.client.data.internal.files.FileFormats;
-import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
@@ -20,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -40,7 +36,7 @@ import java.util.stream.Stream;
  * }</pre>
  *
  * @param path a file, or a directory that is read with everything below it
- * @param format null for what {@link DataFormat#at} finds
+ * @param format null for what the path holds
  * @param text columns (from 1 without a header) or keys, whose texts are joined by newlines;
  *     without it, a file with columns is a table
  * @param label column or key, or null
@@ -214,7 +210,7 @@ public record DataSource(
     }
     if (chat != null
         && (Stream.of(text, label, labels, columns, decimalComma).anyMatch(Objects::nonNull)
-            || (format != null && !FileFormats.hasRows(format)))) {
+            || (format != null && !format.hasRows()))) {
       throw new IllegalArgumentException(
           "data.chat is for conversations in csv or json-lines: it does not go with another data.format, or with data.text, label, labels, columns or decimal-comma");
     }
@@ -223,18 +219,6 @@ public record DataSource(
           (name, column) -> Checks.required("data.columns." + name, column, "this site's file"));
       columns = Collections.unmodifiableMap(new TreeMap<>(columns));
     }
-  }
-
-  /** Whether what is there has columns, none of which is named as a text. */
-  public boolean holdsTable() {
-    return text == null
-        && asConversations().isEmpty()
-        && SourceKeys.completed(this).format().hasColumns();
-  }
-
-  /** The same with {@code chat} and a format, if it holds conversations. */
-  public Optional<DataSource> asConversations() {
-    return ConversationFiles.detect(this);
   }
 
   /** How a column of a job is written here; it has a name. */

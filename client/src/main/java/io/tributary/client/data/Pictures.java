@@ -9,16 +9,12 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ImageSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Reads images with their pixels: in folders by label, listed by a table, or in IDX files. */
 public final class Pictures {
-  private static final int FILES_LOOKED_AT = 16;
-
   /** Takes one picture; its label is empty if it has none, its place in the file counts from 1. */
   @FunctionalInterface
   public interface Sink {
@@ -27,19 +23,6 @@ public final class Pictures {
   }
 
   private Pictures() {}
-
-  /** Whether one of the first files is an image. */
-  static boolean areAt(Path path) {
-    try (Stream<Path> files = Files.walk(path)) {
-      return files
-          .filter(
-              file -> Files.isRegularFile(file) && !("/" + path.relativize(file)).contains("/."))
-          .limit(FILES_LOOKED_AT)
-          .anyMatch(file -> IdxFiles.holdsImages(file) || ImageFiles.isImage(file));
-    } catch (IOException | UncheckedIOException e) {
-      return false; // whoever reads it says why
-    }
-  }
 
   /**
    * Reads all, in the order of their names.
@@ -52,7 +35,7 @@ public final class Pictures {
     for (ImageListing.Listed listed : ImageListing.of(source, limits, null)) {
       Path file = listed.file();
       try {
-        if (IdxFiles.holdsImages(file)) {
+        if (ImageFiles.isIdx(file)) {
           IdxFiles.read(
               file,
               each ->

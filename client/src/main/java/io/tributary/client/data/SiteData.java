@@ -58,7 +58,7 @@ public abstract sealed class SiteData permits SiteTable, SiteTexts, SiteData.Ima
       DataLimits limits,
       SiteData earlier,
       DamagedRecords damaged) {
-    if (!data.holdsTable()) {
+    if (!DataReader.holdsTable(data)) {
       return SiteTexts.of(DataReader.read(data, limits, null, damaged).sound(), tokenizer);
     }
     if (SourceKeys.holdsImages(data)) {

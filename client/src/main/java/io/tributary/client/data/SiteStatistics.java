@@ -101,7 +101,7 @@ public final class SiteStatistics {
    */
   public Statistics answer(
       JobSpec job, boolean leaves, Runnable alive, BiConsumer<Table, List<String>> check) {
-    if (source == null || !source.holdsTable() || source.image() != null) {
+    if (source == null || !DataReader.holdsTable(source) || source.image() != null) {
       throw UserErrorException.refused("statistics are of tables, and this site has no table");
     }
     // Also for answers that are only repeated: a table that is gone gives none.

@@ -122,9 +122,14 @@ public final class TableColumns {
             == table.indexOf(table.entries().of(outcome.name(), false).name());
   }
 
-  /** Returns the rows that it reads, with all of their columns. */
-  public SiteTable data() {
-    return new SiteTable(exact, rows);
+  /** Returns the table with all digits. */
+  public Table table() {
+    return exact;
+  }
+
+  /** Returns the rows of {@link #table} that it reads. */
+  public int[] rows() {
+    return rows;
   }
 
   /** Returns a number for each row, which the rows of one patient share. */

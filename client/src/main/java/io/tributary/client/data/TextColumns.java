@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.ConllColumns;
 import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataProblems;
@@ -60,7 +61,7 @@ public final class TextColumns {
    */
   public static Optional<DataSource> detect(DataSource stated) {
     if (stated.text() != null
-        || stated.asConversations().isPresent()
+        || ConversationFiles.detect(stated).isPresent()
         || stated.columns() != null
         || stated.decimalComma() != null
         || !Files.exists(SourceKeys.location(stated))) {
@@ -72,7 +73,7 @@ public final class TextColumns {
     }
     List<DataFormat> formats =
         files.stream().map(file -> SourceKeys.formatOf(stated, file)).distinct().toList();
-    if (formats.size() != 1 || !FileFormats.hasRows(formats.get(0))) {
+    if (formats.size() != 1 || !formats.get(0).hasRows()) {
       return Optional.empty();
     }
     TextColumns found = of(files.get(0), formats.get(0), stated);

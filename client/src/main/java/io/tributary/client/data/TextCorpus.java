@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
 import io.tributary.client.data.internal.files.FileFormats;
@@ -66,7 +67,7 @@ public final class TextCorpus {
   /** Whether its parts are conversations. */
   public boolean holdsConversations() {
     if (conversations == null) {
-      conversations = stated.asConversations().isPresent();
+      conversations = ConversationFiles.detect(stated).isPresent();
     }
     return conversations;
   }
@@ -75,7 +76,7 @@ public final class TextCorpus {
   public boolean hasColumns() {
     return files.stream()
             .map(this::format)
-            .anyMatch(format -> FileFormats.hasRows(format) || format == DataFormat.CONLL)
+            .anyMatch(format -> format.hasRows() || format == DataFormat.CONLL)
         || holdsConversations();
   }
 
@@ -88,12 +89,12 @@ public final class TextCorpus {
       if (format(file) == DataFormat.CONLL) {
         return true;
       }
-      if (FileFormats.hasRows(format(file))) {
+      if (format(file).hasRows()) {
         TextColumns columns = TextColumns.of(file, format(file), stated);
         return columns.areTexts(stated.label() != null ? stated.label() : columns.label());
       }
     }
-    return stated.label() == null && DataFormat.at(root) == DataFormat.FOLDERS;
+    return stated.label() == null && FileFormats.at(root) == DataFormat.FOLDERS;
   }
 
   /** Whether it has columns, and none that is read as a text by its name. */
@@ -102,7 +103,7 @@ public final class TextCorpus {
         && !isPlainlyTexts()
         && !looksLikePairs()
         && files.stream()
-            .filter(file -> FileFormats.hasRows(format(file)))
+            .filter(file -> format(file).hasRows())
             .limit(1)
             .anyMatch(file ->
                 TextColumns.of(file, format(file), stated).names().stream()
@@ -112,7 +113,7 @@ public final class TextCorpus {
   /** Whether the text columns have the usual names of a pair. */
   public boolean looksLikePairs() {
     return files.stream()
-        .filter(file -> FileFormats.hasRows(format(file)))
+        .filter(file -> format(file).hasRows())
         .findFirst()
         .flatMap(file ->
             TaskColumns.pairIn(
@@ -282,11 +283,11 @@ public final class TextCorpus {
               + " is a link to a directory, which is not followed: use the directory itself, or links to its files");
     }
     if (neededLabel == null && holdsConversations()) {
-      return Kinds.with(
-              Kinds.with(stated, "path", part.toString()),
-              "chat",
-              Objects.requireNonNullElse(stated.chat(), ChatColumns.USUAL))
-          .asConversations()
+      return ConversationFiles.detect(
+              Kinds.with(
+                  Kinds.with(stated, "path", part.toString()),
+                  "chat",
+                  Objects.requireNonNullElse(stated.chat(), ChatColumns.USUAL)))
           .orElseThrow();
     }
     Optional<DataSource> detected = neededLabel == null ? Optional.empty() : detected(part);

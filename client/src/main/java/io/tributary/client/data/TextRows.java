@@ -5,7 +5,6 @@ import io.tributary.client.data.internal.files.BoundedLines;
 import io.tributary.client.data.internal.files.ConllColumns;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.RowRemarks;
@@ -71,7 +70,7 @@ public final class TextRows {
         ConllColumns.isEvident(file) ? DataFormat.CONLL : SourceKeys.formatOf(stated, file);
     Map<String, Object> keys = stated.layoutKeys(format);
     keys.put("path", file.toString());
-    if (FileFormats.hasRows(format)) {
+    if (format.hasRows()) {
       TextColumns found = TextColumns.of(file, format, stated);
       List<String> text = stated.text() != null ? stated.text() : found.text();
       String label =

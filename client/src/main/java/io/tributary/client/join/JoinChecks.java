@@ -10,6 +10,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.TableReport;
 import io.tributary.client.TrainerRules;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataReader;
 import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.common.config.OneLine;
@@ -107,7 +108,7 @@ final class JoinChecks {
               .formatted(directory, path));
     }
     listener.reads(path);
-    if (config.data().holdsTable()) {
+    if (DataReader.holdsTable(config.data())) {
       TableReport table = TableReport.of(config, null);
       if (table.images() != null) {
         listener.found("data", table.rows() + " images in " + path);

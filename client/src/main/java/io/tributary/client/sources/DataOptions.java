@@ -6,6 +6,7 @@ import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Resize;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;
@@ -92,15 +93,15 @@ public record DataOptions(
       return images(path, null, keys);
     }
     boolean json =
-        DataFormat.at(path) != DataFormat.IMAGES
+        FileFormats.at(path) != DataFormat.IMAGES
             && DataFiles.at(path).stream()
-                .anyMatch(file -> DataFormat.at(file) == DataFormat.JSON_LINES);
+                .anyMatch(file -> FileFormats.at(file) == DataFormat.JSON_LINES);
     if (!persons) {
       keys.remove("person");
     }
     keys.put("path", path.toString());
     keys.put("format", json ? DataFormat.JSON_LINES : DataFormat.CSV);
-    DataFormat found = DataFormat.at(path);
+    DataFormat found = FileFormats.at(path);
     if (found != DataFormat.SQL) {
       keys.remove("database");
     }
@@ -135,10 +136,10 @@ public record DataOptions(
 
   private DataSource images(Path path, @Nullable String label, Map<String, Object> keys) {
     keys.remove("format");
-    if (DataFormat.at(path) == DataFormat.IMAGES && !holdsTables(path, keys)) {
+    if (FileFormats.at(path) == DataFormat.IMAGES && !holdsTables(path, keys)) {
       keys.keySet().retainAll(Set.of("labels", "resize")); // the site's columns are not there
     }
-    if (DataFormat.at(path) != DataFormat.SQL) {
+    if (FileFormats.at(path) != DataFormat.SQL) {
       keys.remove("database");
     }
     keys.put("path", path.toString());

@@ -116,7 +116,7 @@ public final class ImageCorpus {
     Require.that(
         Files.exists(root), "data path " + root + " does not exist: name a file or a directory");
     Require.that(
-        DataFormat.at(root) == DataFormat.IMAGES || stated.format() == DataFormat.IMAGES,
+        FileFormats.at(root) == DataFormat.IMAGES || stated.format() == DataFormat.IMAGES,
         "the model reads images, but %s holds none: name folders of them, or a table with their file names in the column that --image names"
             .formatted(root));
     Require.that(
@@ -189,7 +189,7 @@ public final class ImageCorpus {
       FileListing.entries(root).stream()
           .filter(file ->
               Files.isRegularFile(file)
-                  && FileFormats.hasRows(FileFormats.ofFile(file))
+                  && FileFormats.ofFile(file).hasRows()
                   && !read.contains(file.toString()))
           .forEach(file ->
               guesses.add(
@@ -226,7 +226,7 @@ public final class ImageCorpus {
 
   private Optional<ImageColumns> table(Path file) {
     if (!Files.isRegularFile(file)
-        || !(file.equals(root) || FileFormats.hasRows(FileFormats.ofFile(file)))
+        || !(file.equals(root) || FileFormats.ofFile(file).hasRows())
         || stated.format() == DataFormat.IMAGES) {
       return Optional.empty();
     }

@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import java.nio.charset.StandardCharsets;
@@ -90,14 +91,14 @@ final class DataSourceTest {
   @Test
   void theFormatFollowsFromWhatIsThere() {
     for (String name : List.of("a.csv", "b.TSV")) {
-      assertThat(DataFormat.at(directory.resolve(name))).isEqualTo(DataFormat.CSV);
+      assertThat(FileFormats.at(directory.resolve(name))).isEqualTo(DataFormat.CSV);
     }
     for (String name : List.of("a.jsonl", "a.b.ndjson")) {
-      assertThat(DataFormat.at(directory.resolve(name))).isEqualTo(DataFormat.JSON_LINES);
+      assertThat(FileFormats.at(directory.resolve(name))).isEqualTo(DataFormat.JSON_LINES);
     }
-    assertThat(DataFormat.at(directory.resolve("a.txt"))).isEqualTo(DataFormat.TEXT);
-    assertThat(DataFormat.at(directory.resolve("csv"))).isEqualTo(DataFormat.TEXT);
-    assertThat(DataFormat.at(directory)).isEqualTo(DataFormat.FOLDERS);
+    assertThat(FileFormats.at(directory.resolve("a.txt"))).isEqualTo(DataFormat.TEXT);
+    assertThat(FileFormats.at(directory.resolve("csv"))).isEqualTo(DataFormat.TEXT);
+    assertThat(FileFormats.at(directory)).isEqualTo(DataFormat.FOLDERS);
   }
 
   @Test

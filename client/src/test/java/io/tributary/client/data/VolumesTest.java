@@ -3,6 +3,7 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.NamedFiles;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
@@ -23,7 +24,7 @@ class VolumesTest {
     Path folder = Files.createDirectories(directory.resolve("scans/ill")).getParent();
     Path volume = Files.write(folder.resolve("ill").resolve(name), new byte[352]);
     Path table = Files.writeString(directory.resolve("labels.csv"), "file,label\nbrain,ill\n");
-    assertThat(List.of(volume, folder)).map(DataFormat::at).containsOnly(DataFormat.IMAGES);
+    assertThat(List.of(volume, folder)).map(FileFormats::at).containsOnly(DataFormat.IMAGES);
     for (DataSource source :
         List.of(
             DataSource.of(volume.toString()),

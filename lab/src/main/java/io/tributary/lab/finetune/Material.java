@@ -6,6 +6,7 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.SiteData;
 import io.tributary.client.data.SiteTexts;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.images.ImageListing;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
@@ -67,7 +68,7 @@ public record Material(String model, String file, boolean labelled) {
   }
 
   private boolean holdsImages() {
-    return labelled && DataFormat.at(Path.of(file)) == DataFormat.IMAGES;
+    return labelled && FileFormats.at(Path.of(file)) == DataFormat.IMAGES;
   }
 
   private DataSource source() throws IOException {

@@ -7,6 +7,7 @@ import io.tributary.client.ClientAgent;
 import io.tributary.client.SessionBounds;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.SiteTrainers;
+import io.tributary.client.data.DataReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.CertifiedVerifier;
@@ -62,7 +63,9 @@ public final class KillableMain {
                 new AgentOptions(
                     true,
                     site ->
-                        site.data().holdsTable() ? SiteTrainers.open(site) : new SteadyTrainer(),
+                        DataReader.holdsTable(site.data())
+                            ? SiteTrainers.open(site)
+                            : new SteadyTrainer(),
                     WireLimits.DEFAULT,
                     clock,
                     0,

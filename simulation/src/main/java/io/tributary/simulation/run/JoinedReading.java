@@ -3,13 +3,14 @@ package io.tributary.simulation.run;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
+import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.TableColumns;
 import io.tributary.client.data.TableReading;
 import io.tributary.client.data.TextColumns;
 import io.tributary.client.data.TextCorpus;
-import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.common.config.Kinds;
@@ -35,7 +36,7 @@ final class JoinedReading {
   static Optional<DataProblem> ofTexts(JobSpec job, DataSource stated) {
     DataSource joined = joined(stated);
     if (joined.format() == DataFormat.CONLL
-        || joined.asConversations().isPresent()
+        || ConversationFiles.detect(joined).isPresent()
         || !new TextCorpus(joined).hasColumns()) {
       return Optional.empty();
     }
@@ -68,8 +69,8 @@ final class JoinedReading {
   /** Checks a site's file, which the simulation reads as a table. */
   static Optional<DataProblem> ofTable(JobSpec job, DataSource simulated) {
     DataSource joined = joined(Kinds.with(simulated, "format", null));
-    if (!FileFormats.hasRows(SourceKeys.formatOf(joined, Path.of(joined.path())))
-        || !joined.holdsTable()
+    if (!SourceKeys.formatOf(joined, Path.of(joined.path())).hasRows()
+        || !DataReader.holdsTable(joined)
         || joined.image() != null) {
       return warning(
           simulated,

@@ -17,6 +17,7 @@ import io.tributary.client.data.TextDataset;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.internal.conversations.ConversationFiles;
 import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.files.UnreadColumns;
@@ -109,7 +110,7 @@ final class ScenarioData {
   /** The model is not known yet, so the data must tell. */
   private boolean holdsImages() {
     Path data = requireNonNull(scenario.data);
-    if (DataFormat.at(data) == DataFormat.IMAGES) {
+    if (FileFormats.at(data) == DataFormat.IMAGES) {
       return true;
     }
     return !scenario.reading.excludesTexts() && imageCorpus(data, DataRules.DEFAULT).hasTable();
@@ -377,7 +378,7 @@ final class ScenarioData {
       return false;
     }
     return job.method().isAnalysis()
-        || (DataFormat.at(data) != DataFormat.IMAGES
+        || (FileFormats.at(data) != DataFormat.IMAGES
             && DataFiles.at(data).stream()
                 .allMatch(file -> data.relativize(file).getNameCount() == 1));
   }

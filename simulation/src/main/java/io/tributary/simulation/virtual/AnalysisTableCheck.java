@@ -49,7 +49,7 @@ final class AnalysisTableCheck {
     if (columns.check().refusal() != null) {
       return; // no cell is at fault, and the sites say what is
     }
-    int[] kept = columns.data().rows().toArray();
+    int[] kept = columns.rows();
     SiteRows rows = new SiteRows(rules, columns.values());
     requirePossible(
         Analyses.of(AnalysisProgram.plan(job)),

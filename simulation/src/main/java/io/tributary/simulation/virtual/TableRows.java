@@ -199,7 +199,7 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
     }
     int last = job.analysis().variables().size() - 1;
     double[] values = read.values().get(last);
-    int[] kept = read.data().rows().toArray();
+    int[] kept = read.rows();
     boolean numeric =
         job.analysis().variables().get(last).values() == null && job.data().classNames() == null;
     return LabelClass.ofColumn(

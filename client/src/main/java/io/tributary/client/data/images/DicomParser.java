@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +17,6 @@ import java.util.zip.InflaterInputStream;
 
 /** Parses a DICOM file up to its pixels (PS3.10), and steps over all but a {@link DicomTag}. */
 final class DicomParser {
-  static final int HEAD_BYTES = 132;
   static final int UNDEFINED = -1;
   private static final int MAX_DEPTH = 64;
   static final int ITEM = 0xfffee000;
@@ -35,18 +33,13 @@ final class DicomParser {
     in =
         ByteBuffer.wrap(file)
             .order(ByteOrder.LITTLE_ENDIAN)
-            .position(hasPreamble(file) ? HEAD_BYTES : 0);
-  }
-
-  static boolean hasPreamble(byte[] file) {
-    return file.length >= HEAD_BYTES
-        && new String(file, HEAD_BYTES - 4, 4, StandardCharsets.US_ASCII).equals("DICM");
+            .position(ImageFiles.hasDicomPreamble(file) ? ImageFiles.DICOM_HEAD_BYTES : 0);
   }
 
   /** Old archives leave the preamble out, and begin with group 2 or 8. */
   static boolean accepts(byte[] file) {
-    return hasPreamble(file)
-        || (file.length >= HEAD_BYTES
+    return ImageFiles.hasDicomPreamble(file)
+        || (file.length >= ImageFiles.DICOM_HEAD_BYTES
             && (file[0] == 2 || file[0] == 8)
             && file[1] == 0
             && file[3] == 0);

@@ -156,7 +156,7 @@ final class Gdcm {
   private static byte[] asDicom(Codestream frame) {
     int length = frame.bytes().limit();
     ByteBuffer file = ByteBuffer.allocate(length + 512).order(ByteOrder.LITTLE_ENDIAN);
-    file.position(DicomParser.HEAD_BYTES - 4).put(ascii("DICM"));
+    file.position(ImageFiles.DICOM_HEAD_BYTES - 4).put(ascii("DICM"));
     String syntax = frame.syntax() == TransferSyntax.JPEG_LS ? "81" : "91";
     text(file, 0x00020010, "UI", "1.2.840.10008.1.2.4." + syntax);
     text(file, 0x00080016, "UI", SECONDARY_CAPTURE + "\0");

@@ -58,7 +58,12 @@ public final class SiteAnalysis<S> {
     site = analysis.at(rows);
     verdicts = site.verdicts(ReleasePolicy.leastCell(policy, job.analysis(), analysis));
     fingerprint = rows.fingerprint();
-    release = new ExactRelease(job, policy, rows, () -> usedRows(columns.data(), policy));
+    release =
+        new ExactRelease(
+            job,
+            policy,
+            rows,
+            () -> usedRows(new SiteTable(columns.table(), columns.rows()), policy));
   }
 
   /** Reads the table, and logs what is wrong with it. */

@@ -70,15 +70,14 @@ public final class ConversationFiles {
                 stated.columns(),
                 stated.decimalComma())
             .anyMatch(Objects::nonNull)
-        || (stated.format() != null && !FileFormats.hasRows(stated.format()))
+        || (stated.format() != null && !stated.format().hasRows())
         || (stated.chat() == null
             && (!Files.exists(SourceKeys.location(stated))
-                || DataFormat.at(SourceKeys.location(stated)) == DataFormat.IMAGES))) {
+                || FileFormats.at(SourceKeys.location(stated)) == DataFormat.IMAGES))) {
       return Optional.empty();
     }
     List<Path> files = DataFiles.at(SourceKeys.location(stated));
-    List<Path> withRows =
-        files.stream().filter(file -> FileFormats.hasRows(format(file, stated))).toList();
+    List<Path> withRows = files.stream().filter(file -> format(file, stated).hasRows()).toList();
     Map<String, Object> keys = Kinds.parameters(stated);
     keys.putIfAbsent("chat", ChatColumns.USUAL);
     keys.putIfAbsent(

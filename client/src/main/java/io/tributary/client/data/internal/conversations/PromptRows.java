@@ -13,7 +13,6 @@ import io.tributary.client.data.TextRows;
 import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
 import io.tributary.client.data.internal.files.RowRemarks;
@@ -119,7 +118,7 @@ public final class PromptRows {
     DataProblems problems = new DataProblems(DataLimits.standard().maxProblems());
     for (Path file : DataFiles.at(SourceKeys.location(source))) {
       try {
-        if (FileFormats.hasRows(ConversationFiles.format(file, source))) {
+        if (ConversationFiles.format(file, source).hasRows()) {
           RowReader rows =
               new RowReader(
                   source,

@@ -2,6 +2,7 @@ package io.tributary.client.data.internal.files;
 
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.formats.BinaryTables;
+import io.tributary.client.data.images.ImageFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,17 @@ public final class FileFormats {
     return file.toString().matches("(?is).*\\.json(\\.gz)?");
   }
 
+  /** The format of what is at a path, unless it is stated: by directory and ending. */
+  public static DataFormat at(Path path) {
+    if (ImageFiles.areAt(path)) {
+      return DataFormat.IMAGES;
+    }
+    if (Files.isDirectory(path)) {
+      return DataFormat.FOLDERS;
+    }
+    return ofFile(path);
+  }
+
   /** The format that a file's ending stands for, pictures aside. */
   public static DataFormat ofFile(Path file) {
     String ending = ending(Path.of(file.toString().replaceFirst("(?i)\\.gz$", "")));
@@ -47,9 +59,5 @@ public final class FileFormats {
     String name = String.valueOf(file.getFileName());
     int dot = name.lastIndexOf('.');
     return dot < 0 ? "" : name.substring(dot + 1).toLowerCase(Locale.ROOT);
-  }
-
-  public static boolean hasRows(DataFormat format) {
-    return format == DataFormat.CSV || format == DataFormat.JSON_LINES;
   }
 }

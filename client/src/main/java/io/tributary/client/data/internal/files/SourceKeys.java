@@ -40,7 +40,7 @@ public final class SourceKeys {
     if (source.format() != null) {
       return source;
     }
-    DataFormat found = DataFormat.at(location(source));
+    DataFormat found = FileFormats.at(location(source));
     if (found == DataFormat.FOLDERS && FileFormats.holdsOnlyConll(location(source))) {
       found = DataFormat.CONLL;
     }
@@ -56,7 +56,7 @@ public final class SourceKeys {
   public static boolean holdsImages(DataSource source) {
     return source.image() != null
         || source.format() == DataFormat.IMAGES
-        || (source.format() == null && DataFormat.at(location(source)) == DataFormat.IMAGES);
+        || (source.format() == null && FileFormats.at(location(source)) == DataFormat.IMAGES);
   }
 
   /** The source's path as a {@link Path}. */

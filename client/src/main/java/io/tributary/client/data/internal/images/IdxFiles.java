@@ -1,6 +1,7 @@
 package io.tributary.client.data.internal.images;
 
 import io.tributary.client.data.Picture;
+import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.runtime.JavaOptions;
@@ -18,15 +19,9 @@ import org.jspecify.annotations.NullMarked;
 /** MNIST's format: many small images in one file, and their labels in another beside it. */
 @NullMarked
 public final class IdxFiles {
-  private static final String IMAGES = "images([-.])idx3(-ubyte(\\.gz)?)$";
-  private static final Pattern OF_IMAGES = Pattern.compile("(?s).*" + IMAGES);
   private static final Pattern OF_LABELS = Pattern.compile("(?s).*labels[-.]idx1-ubyte(\\.gz)?");
 
   private IdxFiles() {}
-
-  public static boolean holdsImages(Path file) {
-    return OF_IMAGES.matcher(file.toString()).matches();
-  }
 
   static boolean holdsLabels(Path file) {
     return OF_LABELS.matcher(file.toString()).matches();
@@ -38,7 +33,8 @@ public final class IdxFiles {
   /** Gives the images in the order of the file. */
   public static void read(Path file, Consumer<Entry> sink) throws IOException {
     Path labelFile =
-        file.resolveSibling(file.getFileName().toString().replaceFirst(IMAGES, "labels$1idx1$2"));
+        file.resolveSibling(
+            file.getFileName().toString().replaceFirst(ImageFiles.IDX_ENDING, "labels$1idx1$2"));
     try (DataInputStream in = open(file);
         DataInputStream labels = Files.isRegularFile(labelFile) ? open(labelFile) : null) {
       int count = in.readInt() == 0x803 ? in.readInt() : -1;

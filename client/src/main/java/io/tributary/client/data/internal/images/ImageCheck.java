@@ -3,6 +3,7 @@ package io.tributary.client.data.internal.images;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Picture;
 import io.tributary.client.data.cells.Words;
+import io.tributary.client.data.images.ImageFiles;
 import io.tributary.client.data.images.Images;
 import io.tributary.client.data.images.Pixels;
 import io.tributary.client.data.internal.files.DamagedRecords;
@@ -173,7 +174,7 @@ public final class ImageCheck {
       long stamp =
           StoredImage.digest(FileChanges.attributes(file).getBytes(StandardCharsets.UTF_8));
       List<StoredImage> known = earlier.getOrDefault(file, List.of());
-      if (IdxFiles.holdsImages(file)) {
+      if (ImageFiles.isIdx(file)) {
         IdxFiles.read(
             file,
             each ->
@@ -217,7 +218,7 @@ public final class ImageCheck {
       }
       return new Checked(images, null);
     } catch (IOException | RuntimeException e) { // decoders throw all kinds on hostile bytes
-      if (!damaged.areBlanked() || IdxFiles.holdsImages(file)) {
+      if (!damaged.areBlanked() || ImageFiles.isIdx(file)) {
         return new Checked(List.of(), fault(file, e));
       }
       damaged.note(file, 0);

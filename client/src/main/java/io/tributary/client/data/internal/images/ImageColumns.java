@@ -75,7 +75,7 @@ public final class ImageColumns {
     if (stated.image() == null
         && (!Files.isRegularFile(table)
             || Stream.of(stated.text(), stated.chat(), stated.columns()).anyMatch(Objects::nonNull)
-            || !FileFormats.hasRows(SourceKeys.formatOf(stated, table)))) {
+            || !SourceKeys.formatOf(stated, table).hasRows())) {
       return Optional.empty();
     }
     ImageColumns found = new ImageColumns(stated);
@@ -105,8 +105,7 @@ public final class ImageColumns {
     }
     try (Stream<Path> entries = Files.list(root)) {
       return entries
-          .filter(
-              file -> !FileListing.hidden(file) && FileFormats.hasRows(FileFormats.ofFile(file)))
+          .filter(file -> !FileListing.hidden(file) && FileFormats.ofFile(file).hasRows())
           .sorted()
           .flatMap(file -> of(Kinds.with(stated, "path", file.toString())).stream())
           .findFirst();

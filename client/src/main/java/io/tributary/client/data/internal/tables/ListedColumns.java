@@ -2,6 +2,7 @@ package io.tributary.client.data.internal.tables;
 
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
+import io.tributary.client.data.DataReader;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
 import io.tributary.client.data.cells.Numeral;
@@ -38,7 +39,7 @@ public final class ListedColumns {
    * @throws io.tributary.common.config.UserErrorException if the table cannot be read
    */
   public static List<String> of(DataSource stated) {
-    if (!stated.holdsTable() || SourceKeys.holdsImages(stated)) {
+    if (!DataReader.holdsTable(stated) || SourceKeys.holdsImages(stated)) {
       return List.of();
     }
     ListedColumns table = new ListedColumns(SourceKeys.completed(stated));

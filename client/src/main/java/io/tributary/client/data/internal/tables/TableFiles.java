@@ -11,7 +11,6 @@ import io.tributary.client.data.internal.files.BadTextException;
 import io.tributary.client.data.internal.files.DamagedRecords;
 import io.tributary.client.data.internal.files.DataErrors;
 import io.tributary.client.data.internal.files.DataProblems;
-import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.FileListing;
 import io.tributary.client.data.internal.files.JsonRows;
 import io.tributary.client.data.internal.files.RowReader;
@@ -68,7 +67,7 @@ public final class TableFiles {
       DatabaseQuery.read(source.database(), SourceKeys.location(source), limits, header);
       return;
     }
-    if (!FileFormats.hasRows(source.format())) {
+    if (!source.format().hasRows()) {
       throw UserErrorException.usage(
           source.path()
               + " is not read as a table: name a file that ends in .csv, .tsv, .jsonl, .xlsx or .parquet,"

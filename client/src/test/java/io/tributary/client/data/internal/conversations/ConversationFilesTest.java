@@ -127,7 +127,7 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
         "instruction,output,age,shift~by video,12,40,late~"
       })
   void tablesWithSuchNamesStayTables(String content) throws IOException {
-    assertThat(file("a.csv", content).holdsTable()).isTrue();
+    assertThat(DataReader.holdsTable(file("a.csv", content))).isTrue();
   }
 
   @ParameterizedTest
