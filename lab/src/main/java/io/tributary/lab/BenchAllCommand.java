@@ -3,13 +3,13 @@ package io.tributary.lab;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.Claims.Run;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -100,8 +100,8 @@ final class BenchAllCommand extends Verb {
     Claims all = ConfigReader.readYaml(checkout.resolve("lab/claims.yaml"), Claims.class);
     List<String> names = all.runs().stream().map(Run::name).toList();
     only.forEach(name -> Benchmark.requireKnown("--only", name, names));
-    Usage.requireRange("--repeats", repeats, 1, 100);
-    Usage.require(!(quick && report), "--quick measures no claim: leave out --quick or --report");
+    Require.range("--repeats", repeats, 1, 100);
+    Require.that(!(quick && report), "--quick measures no claim: leave out --quick or --report");
 
     Path file = checkout.resolve("docs/benchmarks.md");
     BenchmarksPage page =
@@ -111,7 +111,7 @@ final class BenchAllCommand extends Verb {
     List<Claims.Section> sections =
         all.sections().stream().filter(section -> !chosen(section.runs()).isEmpty()).toList();
     for (Claims.Section section : sections) {
-      Usage.require(
+      Require.that(
           !page.isOfAnotherMachine(section, machine)
               || chosen(section.runs()).equals(section.runs()),
           "the table \"%s\" was measured on another machine or Java: name all its runs, or leave out --only"
@@ -176,7 +176,7 @@ final class BenchAllCommand extends Verb {
         variables.put("MNIST", copy("mnist", mnist, "*-ubyte.gz", scratch.path()));
       }
       if (command(run).contains("$IMAGES")) {
-        Usage.require(
+        Require.that(
             images != null && Files.isDirectory(images),
             "it needs --images DIR with a folder for each class");
         variables.put("IMAGES", images.toAbsolutePath().toString());
@@ -217,7 +217,7 @@ final class BenchAllCommand extends Verb {
   }
 
   private static String federation(String name, Path directory) {
-    Usage.require(
+    Require.that(
         directory != null && Files.isDirectory(directory),
         "it needs --" + name + " DIR with sites/*.jsonl and test.jsonl");
     return directory.toAbsolutePath().toString();
@@ -225,7 +225,7 @@ final class BenchAllCommand extends Verb {
 
   /** A directory with just these files: a simulation takes every file for a site. */
   private static String copy(String name, Path from, String glob, Path scratch) throws IOException {
-    Usage.require(
+    Require.that(
         from != null && Files.isDirectory(from), "it needs --" + name + " DIR with " + glob);
     Path to = Files.createDirectory(scratch.resolve(name));
     try (DirectoryStream<Path> files = Files.newDirectoryStream(from, glob)) {

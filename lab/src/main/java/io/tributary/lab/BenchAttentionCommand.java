@@ -1,7 +1,7 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.AttentionRules;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.AttentionBenchmark;
 import io.tributary.lab.bench.AttentionBenchmark.Cost;
 import io.tributary.lab.bench.AttentionBenchmark.Result;
@@ -48,10 +48,10 @@ final class BenchAttentionCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--threads", threads, 1, 1024);
-    Usage.requireRange("--repeats", repeats, 1, 10_000);
+    Require.range("--threads", threads, 1, 1024);
+    Require.range("--repeats", repeats, 1, 10_000);
     Sizes sizes =
-        Usage.checked(() -> {
+        Require.checked(() -> {
           AttentionRules rules = AttentionRules.MULTI_HEAD.tiled(tile);
           return new Sizes(
               batch, heads, length, headWidth, window == null ? rules : rules.local(window));

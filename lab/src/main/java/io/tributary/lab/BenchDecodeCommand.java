@@ -1,8 +1,8 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.DecodingBenchmark;
 import io.tributary.lab.bench.PyTorchPeer;
 import java.io.IOException;
@@ -47,14 +47,14 @@ final class BenchDecodeCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--context", context, 2, TransformerConfig.MAX_SIZE);
-    Usage.requireRange("--tokens", tokens, 1, context - 1);
-    Usage.requireRange("--threads", threads, 1, 1024);
-    TransformerConfig config = Usage.checked(this::config);
+    Require.range("--context", context, 2, TransformerConfig.MAX_SIZE);
+    Require.range("--tokens", tokens, 1, context - 1);
+    Require.range("--threads", threads, 1, 1024);
+    TransformerConfig config = Require.checked(this::config);
     PyTorchPeer pyTorch = peer ? PyTorchPeer.findDecoder(config, tokens, threads) : null;
     double before = peer ? pyTorch.number() : 0;
     DecodingBenchmark.Result result =
-        Usage.checked(() -> DecodingBenchmark.run(config, threads, tokens));
+        Require.checked(() -> DecodingBenchmark.run(config, threads, tokens));
     double peerRate = peer ? (before + pyTorch.number()) / 2 : 0;
     return print(result, pyTorch, peerRate);
   }

@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.SiteData;
@@ -15,6 +14,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.swarm.Median;
 import java.io.IOException;
@@ -66,8 +66,8 @@ final class BenchEngineCommand extends Benchmark {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Map.of("--batch", batch, "--threads", threads, "--steps", steps, "--turns", turns)
-        .forEach((name, value) -> Usage.requireRange(name, value, 1, MAX_COUNT));
-    boolean classifies = !Usage.checked(() -> TransformerConfig.preset(preset)).causal();
+        .forEach((name, value) -> Require.range(name, value, 1, MAX_COUNT));
+    boolean classifies = !Require.checked(() -> TransformerConfig.preset(preset)).causal();
     JobSpec job =
         JobSpec.fromYaml(
             """

@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.store.ScratchDirectory;
@@ -83,11 +82,10 @@ final class BenchFederationCommand extends Benchmark {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (rounds != null) {
-      Usage.requireRange("--rounds", rounds, 1, 100);
+      Require.range("--rounds", rounds, 1, 100);
     }
-    Usage.require(
-        test == null || sites != null, "--test needs --sites: name the files to train on");
-    Usage.require(
+    Require.that(test == null || sites != null, "--test needs --sites: name the files to train on");
+    Require.that(
         out == null || !Files.exists(out), "--out " + out + " exists: name a new directory");
     boolean prompts = sites != null && Material.holdsPrompts(sites.get(0));
     if (model == null) {

@@ -1,7 +1,6 @@
 package io.tributary.lab;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
@@ -109,8 +108,8 @@ final class BenchFinetuneCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--turns", turns, 1, 1000);
-    threads.forEach(count -> Usage.requireRange("--threads", count, 1, 1024));
+    Require.range("--turns", turns, 1, 1000);
+    threads.forEach(count -> Require.range("--threads", count, 1, 1024));
     List<Precision> wanted =
         float32Only
             ? List.of(Precision.FLOAT32)

@@ -1,10 +1,10 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.algorithm.AggregationRefusedException;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.FoldBenchmark;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -51,9 +51,9 @@ final class BenchFoldCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException {
-    Usage.requireRange("--sites", sites, 1, 2048);
-    Usage.requireRange("--parameters", parameters, 1, FoldBenchmark.MAX_PARAMETERS);
-    Usage.requireRange("--repeats", repeats, 1, 100);
+    Require.range("--sites", sites, 1, 2048);
+    Require.range("--parameters", parameters, 1, FoldBenchmark.MAX_PARAMETERS);
+    Require.range("--repeats", repeats, 1, 100);
     rules.forEach(this::requireApplicable);
     PrintWriter out = out();
     FoldBenchmark.Memory memory = FoldBenchmark.memory();

@@ -1,7 +1,7 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.limits.LimitsBenchmark;
 import io.tributary.lab.limits.MachineLimits;
 import java.io.PrintWriter;
@@ -39,7 +39,7 @@ final class BenchLimitsCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--file-bytes", fileBytes, 1, 1L << 40);
+    Require.range("--file-bytes", fileBytes, 1, 1L << 40);
     long millis = BenchSwarmCommand.millis("--seconds", seconds);
     MachineLimits limits;
     try (ScratchDirectory scratch = ScratchDirectory.in(directory, "bench")) {

@@ -1,8 +1,8 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.MasksBenchmark;
 import java.util.List;
 import java.util.Locale;
@@ -28,9 +28,9 @@ final class BenchMasksCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--clients", clients, 4, 128);
-    Usage.requireRange("--params", parameters, 2_500, 5_000_000);
-    Usage.requireRange("--rounds", rounds, 1, 30);
+    Require.range("--clients", clients, 4, 128);
+    Require.range("--params", parameters, 2_500, 5_000_000);
+    Require.range("--rounds", rounds, 1, 30);
     List<MasksBenchmark.Line> lines;
     try (ScratchDirectory directory = ScratchDirectory.create("bench")) {
       lines = new MasksBenchmark(clients, parameters, rounds).run(directory.path());

@@ -1,7 +1,7 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.finetune.AnswerComparison;
 import io.tributary.lab.finetune.Material;
@@ -59,12 +59,12 @@ final class BenchPredictCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--turns", turns, 1, 100);
+    Require.range("--turns", turns, 1, 100);
     return texts != null && Material.holdsPrompts(texts) ? answer(texts) : classify();
   }
 
   private Integer answer(Path prompts) throws IOException, InterruptedException {
-    Usage.require(
+    Require.that(
         Files.isDirectory(Path.of(model)),
         "--model is " + model + " but prompts need the directory of a trained chat model");
     String found = PyTorchPeer.pythonWith(python, List.of("torch", "transformers", "peft"));

@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -15,6 +14,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.swarm.Median;
 import io.tributary.training.PrivateSteps;
 import java.io.IOException;
@@ -48,8 +48,8 @@ final class BenchPrivateCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException {
-    Usage.requireRange("--records", records, 100, 1_000_000);
-    Usage.requireRange("--pairs", pairs, 1, 100);
+    Require.range("--records", records, 100, 1_000_000);
+    Require.range("--pairs", pairs, 1, 100);
     CounterRandom random = new CounterRandom(1, "cells");
     List<String> columns = IntStream.range(0, COLUMNS).mapToObj(c -> "c" + c).toList();
     List<String> lines = new ArrayList<>(List.of(String.join(",", columns) + ",y"));

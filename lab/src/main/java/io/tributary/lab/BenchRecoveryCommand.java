@@ -1,8 +1,8 @@
 package io.tributary.lab;
 
 import io.tributary.cli.Distribution;
-import io.tributary.cli.Usage;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.RecoveryBenchmark;
 import io.tributary.simulation.Launcher;
 import java.util.List;
@@ -24,8 +24,8 @@ final class BenchRecoveryCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--parameters", parameters, 1, 100_000_000);
-    Usage.requireRange("--updates", updates, 1, 1000);
+    Require.range("--parameters", parameters, 1, 100_000_000);
+    Require.range("--updates", updates, 1, 1000);
     Launcher launcher =
         new Launcher(List.of(Distribution.path().resolve("bin").resolve("tributary").toString()));
     RecoveryBenchmark.Result result;

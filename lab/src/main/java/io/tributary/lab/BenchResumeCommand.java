@@ -1,7 +1,7 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.ResumeBenchmark;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -24,8 +24,8 @@ final class BenchResumeCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--parameters", parameters, 1, 100_000_000);
-    Usage.requireRange("--cuts", cuts, 0, 1000);
+    Require.range("--parameters", parameters, 1, 100_000_000);
+    Require.range("--cuts", cuts, 0, 1000);
     ResumeBenchmark.Result result;
     try (ScratchDirectory directory = ScratchDirectory.create("bench")) {
       result = ResumeBenchmark.run(directory.path(), parameters, cuts, seed);

@@ -1,8 +1,8 @@
 package io.tributary.lab;
 
 import io.tributary.cli.Distribution;
-import io.tributary.cli.Usage;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.swarm.Median;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ final class BenchStartCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--times", times, 1, 1000);
+    Require.range("--times", times, 1, 1000);
     List<Path> distributions = new ArrayList<>(List.of(Distribution.path()));
     if (other != null) {
       distributions.add(other);

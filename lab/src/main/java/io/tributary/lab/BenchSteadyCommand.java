@@ -1,7 +1,7 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.SteadyBenchmark;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -31,12 +31,12 @@ final class BenchSteadyCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    TransformerConfig config = Usage.checked(() -> TransformerConfig.preset(preset));
-    Usage.requireRange("--batch", batch, 1, MAX_COUNT);
-    Usage.requireRange("--threads", threads, 1, MAX_COUNT);
-    Usage.requireRange("--steps", steps, 1, MAX_COUNT);
+    TransformerConfig config = Require.checked(() -> TransformerConfig.preset(preset));
+    Require.range("--batch", batch, 1, MAX_COUNT);
+    Require.range("--threads", threads, 1, MAX_COUNT);
+    Require.range("--steps", steps, 1, MAX_COUNT);
     SteadyBenchmark.Result result =
-        Usage.checked(() -> SteadyBenchmark.run(config, batch, threads, steps));
+        Require.checked(() -> SteadyBenchmark.run(config, batch, threads, steps));
     return print(
         result,
         out ->

@@ -1,13 +1,13 @@
 package io.tributary.lab;
 
 import io.tributary.cli.Distribution;
-import io.tributary.cli.Usage;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.ServerOptimizer;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.SwarmTable;
 import io.tributary.lab.swarm.SwarmBenchmark;
 import io.tributary.lab.swarm.SwarmOptions;
@@ -106,16 +106,15 @@ final class BenchSwarmCommand extends Benchmark {
 
   @Override
   public Integer call() throws Exception {
-    Usage.requireRange("--clients", clients, 1, SwarmOptions.MAX_CLIENTS);
-    Usage.requireRange(
-        "--params", parameters, SwarmOptions.MIN_PARAMETERS, SwarmOptions.MAX_PARAMETERS);
-    Usage.requireRange("--rounds", rounds, 1, SwarmOptions.MAX_ROUNDS);
+    Require.range("--clients", clients, 1, SwarmOptions.MAX_CLIENTS);
+    Require.range("--params", parameters, SwarmOptions.MIN_PARAMETERS, SwarmOptions.MAX_PARAMETERS);
+    Require.range("--rounds", rounds, 1, SwarmOptions.MAX_ROUNDS);
     int warmup =
         warmupRounds == null ? SwarmOptions.usualWarmup(clients, parameters) : warmupRounds;
-    Usage.requireRange("--warmup-rounds", warmup, 0, SwarmOptions.MAX_ROUNDS);
+    Require.range("--warmup-rounds", warmup, 0, SwarmOptions.MAX_ROUNDS);
     long millis = millis("--limit-seconds", limitSeconds);
     SwarmOptions options =
-        Usage.checked(() ->
+        Require.checked(() ->
             new SwarmOptions(clients, parameters, warmup, rounds, aggregation(), server(), millis));
     SwarmResult result;
     try (ScratchDirectory scratch = ScratchDirectory.in(directory, "bench")) {

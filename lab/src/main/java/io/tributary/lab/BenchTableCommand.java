@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataSource;
@@ -13,6 +12,7 @@ import io.tributary.common.random.CounterRandom;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.swarm.Median;
 import java.io.IOException;
@@ -60,9 +60,9 @@ final class BenchTableCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Usage.requireRange("--rows", rows, 1_000, 20_000_000);
-    Usage.requireRange("--pairs", pairs, 1, 100);
-    Usage.require(
+    Require.range("--rows", rows, 1_000, 20_000_000);
+    Require.range("--pairs", pairs, 1, 100);
+    Require.that(
         Files.isExecutable(Path.of(python)),
         "--python " + python + " is no program: name one that has NumPy");
     try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {

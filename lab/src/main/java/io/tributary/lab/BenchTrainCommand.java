@@ -1,9 +1,9 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.PyTorchPeer;
 import io.tributary.lab.bench.TrainingBenchmark;
 import java.io.IOException;
@@ -54,14 +54,14 @@ final class BenchTrainCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    TransformerConfig config = Usage.checked(this::config);
-    Usage.requireRange("--batch", batch, 1, MAX_COUNT);
-    Usage.requireRange("--threads", threads, 1, MAX_COUNT);
-    Usage.requireRange("--steps", steps, 1, MAX_COUNT);
+    TransformerConfig config = Require.checked(this::config);
+    Require.range("--batch", batch, 1, MAX_COUNT);
+    Require.range("--threads", threads, 1, MAX_COUNT);
+    Require.range("--steps", steps, 1, MAX_COUNT);
     PyTorchPeer pyTorch = peer ? PyTorchPeer.find(null, config, batch, threads, steps) : null;
     PyTorchPeer.Step before = peer ? pyTorch.step() : null;
     TrainingBenchmark.Result result =
-        Usage.checked(() -> TrainingBenchmark.run(config, batch, threads, steps));
+        Require.checked(() -> TrainingBenchmark.run(config, batch, threads, steps));
     return print(result, pyTorch, peer ? before.meanWith(pyTorch.step()) : null);
   }
 

@@ -1,6 +1,5 @@
 package io.tributary.lab;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.process.ProcessCommand;
 import io.tributary.client.process.ProcessLimits;
@@ -10,6 +9,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.lab.bench.TrainerBenchmarkChild;
 import io.tributary.lab.swarm.Median;
 import java.io.IOException;
@@ -85,9 +85,9 @@ final class BenchTrainerCommand extends Benchmark {
 
   @Override
   public Integer call() throws IOException {
-    Usage.requireRange("--parameters", parameters, 1, MAX_PARAMETERS);
-    Usage.requireRange("--task-millis", taskMillis, 1, MAX_MILLIS);
-    Usage.requireRange("--tasks", tasks, 1, MAX_TASKS);
+    Require.range("--parameters", parameters, 1, MAX_PARAMETERS);
+    Require.range("--task-millis", taskMillis, 1, MAX_MILLIS);
+    Require.range("--tasks", tasks, 1, MAX_TASKS);
     Measured measured;
     try (ScratchDirectory scratch = ScratchDirectory.create("bench")) {
       measured = measure(scratch.path());

@@ -3,7 +3,6 @@ package io.tributary.cli.audit;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.cli.Noun;
-import io.tributary.cli.Usage;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
@@ -12,6 +11,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ final class AuditCommand extends Noun {
 
     private Path local() {
       if (ConfigReader.readYaml(config, Map.class).containsKey("coordinator")) {
-        Usage.require(
+        Require.that(
             !certificates, "--certs needs the coordinator's file, but " + config + " is a site's");
         return SiteConfig.read(config).homePath();
       }

@@ -3,7 +3,6 @@ package io.tributary.cli.certs;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Checks;
@@ -13,6 +12,7 @@ import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
@@ -45,7 +45,7 @@ abstract class AuthorityVerb extends Verb {
   static Validity validity(@Nullable Integer days) {
     return days == null
         ? Validity.DEFAULT
-        : Usage.checked(() -> {
+        : Require.checked(() -> {
           Checks.range("--days", days, 1, Validity.DEFAULT.root().toDays());
           return new Validity(Validity.DEFAULT.root(), Duration.ofDays(days));
         });

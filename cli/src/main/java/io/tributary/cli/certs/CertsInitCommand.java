@@ -2,8 +2,8 @@ package io.tributary.cli.certs;
 
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
-import io.tributary.cli.Usage;
 import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.usage.Require;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ final class CertsInitCommand extends AuthorityVerb {
 
   @Override
   public Integer call() {
-    HostNames names = Usage.checked(() -> hosts == null ? HostNames.LOCAL : new HostNames(hosts));
+    HostNames names = Require.checked(() -> hosts == null ? HostNames.LOCAL : new HostNames(hosts));
     boolean replaced = Files.exists(directory.resolve(CertificateFiles.ROOT));
     report(authority(days, rootKey).init(names, force));
     PrintWriter notes = err();

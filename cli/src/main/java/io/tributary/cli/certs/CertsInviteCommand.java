@@ -1,9 +1,9 @@
 package io.tributary.cli.certs;
 
 import io.tributary.certs.SiteRegister;
-import io.tributary.cli.Usage;
 import io.tributary.common.config.Checks;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,7 +23,7 @@ final class CertsInviteCommand extends AdmissionVerb {
   @Override
   public Integer call() {
     Duration open =
-        Usage.checked(() -> {
+        Require.checked(() -> {
           Checks.range("--hours", hours, 1, SiteRegister.LONGEST_INVITATION.toHours());
           return Duration.ofHours(hours);
         });

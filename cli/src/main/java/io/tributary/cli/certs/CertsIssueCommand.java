@@ -3,10 +3,10 @@ package io.tributary.cli.certs;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.SiteRegister;
-import io.tributary.cli.Usage;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -117,7 +117,7 @@ final class CertsIssueCommand extends AuthorityVerb {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, "--only goes with --host: name what sites will dial");
     }
-    Usage.require(
+    Require.that(
         studies == null || (owner.site == null && !owner.coordinator),
         "--study limits a person: use it with --operator, --auditor or --steward");
     CertificateAuthority authority = authority(days, rootKey);
@@ -142,7 +142,7 @@ final class CertsIssueCommand extends AuthorityVerb {
               .findFirst()
               .orElseThrow()
               .split("@", -1);
-      Usage.require(
+      Require.that(
           parts.length == (owner.steward == null ? 1 : 2)
               && Stream.of(parts).allMatch(part -> SiteName.ifValid(part).isPresent()),
           "name a person with a-z 0-9 . _ -, such as ada; name a steward with the site,"
@@ -171,7 +171,7 @@ final class CertsIssueCommand extends AuthorityVerb {
                   + " ~/.tributary. An earlier key of this name is revoked.");
       return 0;
     }
-    SiteName name = Usage.checked(() -> new SiteName(owner.site));
+    SiteName name = Require.checked(() -> new SiteName(owner.site));
     warnOfSecondKey(name, null);
     report(out == null ? authority.issueSite(name, force) : authority.issueSite(name, out, force));
     return 0;

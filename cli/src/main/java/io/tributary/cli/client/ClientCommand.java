@@ -3,7 +3,6 @@ package io.tributary.cli.client;
 import static java.util.Objects.requireNonNull;
 
 import io.tributary.cli.Noun;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.options.ParentWatch;
@@ -41,6 +40,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.job.internal.ValidationJob;
 import io.tributary.common.store.HomeLock;
+import io.tributary.common.usage.Require;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -187,7 +187,7 @@ final class ClientCommand extends Noun {
 
     @Override
     public Integer call() {
-      Usage.require(
+      Require.that(
           (offered == null) != (job == null),
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
@@ -391,7 +391,7 @@ final class ClientCommand extends Noun {
   static final class Refuse extends Decision {
     @Override
     public Integer call() {
-      Usage.require(
+      Require.that(
           reason != null && !reason.isBlank(), "--reason is missing: tell the operator why");
       return decide(false);
     }
@@ -425,7 +425,7 @@ final class ClientCommand extends Noun {
     public Integer call() {
       FileAtSite file = job == null ? null : new FileAtSite(job);
       JobSpec spec = file == null ? null : asOffered(file.job(), site());
-      Usage.require(
+      Require.that(
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "
               + dataset
@@ -433,7 +433,7 @@ final class ClientCommand extends Noun {
       SiteConfig all = site();
       if (spec == null && dataset == null && !all.datasets().isEmpty()) {
         String choice = "--dataset chooses among " + String.join(", ", all.datasets().keySet());
-        Usage.require(all.data() != null, "this site has no default data set: " + choice);
+        Require.that(all.data() != null, "this site has no default data set: " + choice);
         err().println("This is the default data set; " + choice + ".");
       }
       SiteConfig site = all.forDataset(spec == null ? dataset : spec.dataset());

@@ -1,6 +1,5 @@
 package io.tributary.cli.client;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.options.LayoutOptions;
@@ -15,6 +14,7 @@ import io.tributary.client.join.JoinListener;
 import io.tributary.client.join.JoinRequest;
 import io.tributary.client.join.SiteJoin;
 import io.tributary.common.system.OperatingSystem;
+import io.tributary.common.usage.Require;
 import io.tributary.common.wire.Route;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -144,7 +144,7 @@ public final class JoinCommand extends Verb {
 
   @Override
   public Integer call() {
-    Usage.require(
+    Require.that(
         !then.service || OperatingSystem.current() == OperatingSystem.LINUX,
         "--service needs systemd, which only Linux has: join with --no-start, and let this system's service manager run `tributary client start`");
     Map<String, Object> keys = layout.stated();

@@ -1,7 +1,6 @@
 package io.tributary.cli.coordinator;
 
 import io.tributary.certs.SiteRegister;
-import io.tributary.cli.Usage;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.options.PageCommand;
 import io.tributary.common.access.Accounts;
@@ -11,6 +10,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.usage.Require;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -37,7 +37,7 @@ final class CoordinatorPageCommand extends PageCommand {
   @Override
   public Integer call() {
     if (remote.isAsked(config)) {
-      Usage.require(
+      Require.that(
           person == null && revoked == null && !viewOnly && !list,
           "--coordinator makes a link for your own certificate: --person, --list, --revoke and --view-only need --config");
       return show(remote.identity(), this::ownLink);
@@ -61,7 +61,7 @@ final class CoordinatorPageCommand extends PageCommand {
 
   @Override
   protected String admit(Path home, String name) {
-    Usage.require(
+    Require.that(
         !viewOnly,
         "--person has the role of their certificate: leave out --view-only, and name an auditor");
     CoordinatorConfig.TlsFiles tls = CoordinatorConfig.read(config).tls();

@@ -4,10 +4,10 @@ import io.tributary.cli.Distribution;
 import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
 import io.tributary.cli.OutputFormat;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.usage.Require;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -50,7 +50,7 @@ final class DemoCommand extends Noun {
 
   /** Options before a demo's name belong to the plain demo, and would be lost silently. */
   private static void requireOptionsAfterName(CommandLine named) {
-    Usage.require(
+    Require.that(
         named.getParent().getParseResult().matchedOptions().isEmpty(),
         "put the options after '" + named.getCommandName() + "'");
   }
@@ -115,7 +115,7 @@ final class DemoCommand extends Noun {
     public Integer call() throws IOException, InterruptedException {
       requireOptionsAfterName(commandLine());
       DemoResult result =
-          new ShakespeareDemo(Usage.checked(options::checked), Distribution.path(), out()).run();
+          new ShakespeareDemo(Require.checked(options::checked), Distribution.path(), out()).run();
       return print(output, result, text -> {}); // people have read it on the way
     }
   }

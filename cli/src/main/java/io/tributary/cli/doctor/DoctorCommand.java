@@ -5,7 +5,6 @@ import static io.tributary.common.config.UserErrorException.usage;
 import static java.util.Objects.requireNonNull;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.Version;
 import io.tributary.cli.certs.CertsListCommand;
@@ -23,6 +22,7 @@ import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
+import io.tributary.common.usage.Require;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Route;
 import io.tributary.training.DeviceReport;
@@ -292,7 +292,7 @@ final class DoctorCommand extends Verb {
   }
 
   private EngineRules withPython() {
-    return Usage.checked(
+    return Require.checked(
             () -> new EngineRules(EngineRules.Kind.PYTORCH, python, null, null, null, null, null))
         .resolvedAgainst(Path.of("").toAbsolutePath());
   }

@@ -1,7 +1,6 @@
 package io.tributary.cli.evaluate;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
@@ -140,13 +139,13 @@ final class EvaluateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    Usage.require(
+    Require.that(
         answers == null || answers >= 0, "--answers is " + answers + " but must be 0 or more");
     AskedModel asked = thinking.appliedTo(AskedModel.at(model));
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();
-    Usage.require(
+    Require.that(
         config instanceof TextModelConfig || (text == null && label == null),
         "--text and --label are for texts, but the model reads a table or images: leave them out. A site's file, named by --config, can rename columns");
     TestScores scores =
@@ -187,7 +186,7 @@ final class EvaluateCommand extends Verb {
             asked.fitted().orElse(null),
             model
                 + " holds an external network, which only its own program can compute: let its sites evaluate it, by a job with rounds: 0, or write it for that program by `tributary model export`");
-    Usage.require(
+    Require.that(
         initialWeights == null, "an analysis has no initial weights: leave out --initial-weights");
     AnalysisRules rules =
         AnalysisState.in(new ModelDirectory(model)).orElseThrow().header().plan().rules();
@@ -221,10 +220,10 @@ final class EvaluateCommand extends Verb {
 
   private TestScores onTexts(AskedModel asked) throws IOException {
     boolean images = VisionRules.of(asked.description().config()).isPresent();
-    Usage.require(
+    Require.that(
         images || !tables.stated().excludesTexts(),
         "--decimal-comma and --resize are not for texts: leave them out");
-    Usage.require(
+    Require.that(
         !images || text == null, "--text is for texts, but the model reads images: leave it out");
     ModelOrigin origin = new ModelOrigin(asked, initialWeights);
     JobSpec job = origin.textJob();
@@ -242,7 +241,7 @@ final class EvaluateCommand extends Verb {
     ScoringSet texts = Datasets.of(job, read).testSet(data.toString(), this::warn);
     Subgroups subgroups = null;
     if (subgroupColumn != null) {
-      Usage.require(
+      Require.that(
           !(texts instanceof ScoringSet.OfSequences sequences && sequences.running()),
           "%s has too few texts for --subgroups: leave it out".formatted(data));
       subgroups =

@@ -1,6 +1,5 @@
 package io.tributary.cli.evaluate;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.scoring.Baseline;
@@ -19,6 +18,7 @@ import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.RecurrentConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.usage.Require;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ public final class ModelOrigin {
     this.config = model.description().config();
 
     Optional<JobSpec> inLedger = ModelHome.job(model);
-    Usage.require(
+    Require.that(
         inLedger.map(known -> known.model().personal()).isEmpty(),
         "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home");
     this.job = inLedger.or(() -> FinishedJob.beside(model.path()));
@@ -122,7 +122,7 @@ public final class ModelOrigin {
         keys.put(
             "recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
       }
-      return Usage.checked(() ->
+      return Require.checked(() ->
           JobSpec.builder()
               .name("evaluate")
               .rounds(1)

@@ -1,8 +1,8 @@
 package io.tributary.cli.generate;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.Message;
 import java.io.BufferedReader;
@@ -37,7 +37,7 @@ final class ChatLoop {
       err.append(terminal ? "> " : "").flush();
       String line = lines.readLine();
       if (line == null || (terminal && line.strip().equals("/exit"))) {
-        Usage.require(
+        Require.that(
             terminal || asked, "there is no message: give --prompt, or lines on standard input");
         return;
       }

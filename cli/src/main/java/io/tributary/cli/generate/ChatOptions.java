@@ -1,9 +1,9 @@
 package io.tributary.cli.generate;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.options.AnswerOptions;
 import io.tributary.client.predict.internal.kinds.AskedModel;
 import io.tributary.client.predict.internal.kinds.LanguageModel;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.grammar.JsonSchema;
 import java.util.Optional;
@@ -42,8 +42,8 @@ final class ChatOptions {
   }
 
   void check() {
-    Usage.require(on || !answers.areStated(), "--tools and --schema need --chat");
-    Usage.require(on || (system == null && think == null), "--system and --think need --chat");
+    Require.that(on || !answers.areStated(), "--tools and --schema need --chat");
+    Require.that(on || (system == null && think == null), "--system and --think need --chat");
   }
 
   Optional<JsonSchema> schema() {
@@ -55,7 +55,7 @@ final class ChatOptions {
   }
 
   Chat begin(LanguageModel model) {
-    Usage.require(
+    Require.that(
         !Boolean.TRUE.equals(think) || model.canThink(),
         "this model's chat format has no think block: leave out --think");
     return model.beginChat(Optional.ofNullable(system), answers.tools());

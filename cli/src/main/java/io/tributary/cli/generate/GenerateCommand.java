@@ -2,7 +2,6 @@ package io.tributary.cli.generate;
 
 import io.tributary.cli.OutputFormat;
 import io.tributary.cli.StandardStreams;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
@@ -17,6 +16,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.Message;
 import io.tributary.training.decode.GeneratedText;
@@ -158,9 +158,9 @@ final class GenerateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    GenerationSettings settings = Usage.checked(this::settings);
+    GenerationSettings settings = Require.checked(this::settings);
     chat.check();
-    Usage.require(
+    Require.that(
         !chat.bindsAnswers() || (beams == null && stops.isEmpty()),
         "--tools and --schema do not go with --beams or --stop: leave those out");
     List<String> texts = chat.on && prompts.isEmpty() && promptFile == null ? List.of() : prompts();
@@ -223,11 +223,11 @@ final class GenerateCommand extends Verb {
       Function<String, LanguageModel.Prepared> prompt,
       boolean continues)
       throws IOException {
-    List<Answer> answers = Usage.checked(() -> writer.start(texts.stream().map(prompt).toList()));
+    List<Answer> answers = Require.checked(() -> writer.start(texts.stream().map(prompt).toList()));
     GenerationDisplay display =
         new GenerationDisplay(System.out, texts, output == OutputFormat.JSON, continues);
     for (Answer answer : answers) {
-      Stream.generate(() -> Usage.checked(answer::nextWritten))
+      Stream.generate(() -> Require.checked(answer::nextWritten))
           .takeWhile(Optional::isPresent)
           .forEach(piece -> display.grown(piece.orElseThrow()));
     }
@@ -256,7 +256,7 @@ final class GenerateCommand extends Verb {
 
   private void requireTokenizer(TextModelConfig config) {
     Path file = tokenizerFile();
-    Usage.require(
+    Require.that(
         tokenizer == null || config.base() == null,
         "this model's tokenizer is part of its base model: leave out --tokenizer");
     if (config.base() == null
@@ -328,7 +328,7 @@ final class GenerateCommand extends Verb {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE, "there is no prompt: give --prompt or --prompt-file");
     }
-    Usage.requireRange("the number of prompts", all.size(), 1, sequences);
+    Require.range("the number of prompts", all.size(), 1, sequences);
     return all;
   }
 }

@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Numeral;
@@ -13,6 +12,7 @@ import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.model.KebabCase;
+import io.tributary.common.usage.Require;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,14 +40,14 @@ final class AnalysisDraft {
       "the draft lists them, because you named the column and the analysis needs all its levels. Every site will see them, unless you merge them by data.columns in the site's file (--config)";
 
   private final Table table;
-  private final AnalysisOptions asked;
+  private final AskedAnalysis asked;
   private final DraftColumns columns;
   private final List<ColumnProfile> unused;
   private final List<String> lines = new ArrayList<>();
   private Optional<String> eventValue = Optional.empty();
   private boolean nonNegative;
 
-  AnalysisDraft(Table table, String person, AnalysisOptions asked, Consumer<DataProblem> warnings) {
+  AnalysisDraft(Table table, String person, AskedAnalysis asked, Consumer<DataProblem> warnings) {
     this.table = table;
     this.asked = asked;
     this.columns = DraftColumns.asTheSiteNames(table, person, warnings);
@@ -65,9 +66,10 @@ final class AnalysisDraft {
    *
    * @param label may be null for Table 1
    * @param name null for one after label and method
-   * @param sites null for as many as the table suggests
+   * @param withSites completes the job's text, given the column that seems to name the sites
    */
-  String job(String label, String name, Integer sites) {
+  String job(
+      String label, String name, BiFunction<String, Optional<ColumnProfile>, String> withSites) {
     Optional<ColumnProfile> siteColumn =
         unused.stream()
             .filter(ColumnRoles.SITE::suits)
@@ -75,16 +77,16 @@ final class AnalysisDraft {
                 column -> Vocabulary.ofNames(table.names()).indexOf(column.column().name()) >= 0)
             .filter(column -> column.column().complete() && column.values().size() > 1)
             .findFirst();
-    RepeatedIds.inAnalysis(table, asked.method)
+    RepeatedIds.inAnalysis(table, asked.method())
         .forEach(warning -> lines.add(JobDraft.WARNING + warning));
-    if (asked.method == Method.TABLE_ONE) {
+    if (asked.method() == Method.TABLE_ONE) {
       group();
       listed("columns", chosen(), Map.of());
       if (label != null && unused.stream().anyMatch(same(columns.named(label, "--label")))) {
         entry(take(label, "--label")).forEach(line -> lines.add("  " + line));
       }
     } else {
-      Usage.require(
+      Require.that(
           label != null, "--label is missing: name the column of the outcome, or of the event");
       model(take(label, "--label"));
     }
@@ -103,26 +105,26 @@ final class AnalysisDraft {
                     name != null
                         ? name
                         : JobDraft.nameOf(
-                            Objects.toString(label, "") + " " + asked.method, "analysis")),
-                asked.method,
+                            Objects.toString(label, "") + " " + asked.method(), "analysis")),
+                asked.method(),
                 String.join("\n  ", lines));
-    if (asked.method == Method.TREES) {
+    if (asked.method() == Method.TREES) {
       head = DraftTrees.complete(head, nonNegative);
       head += columns.repeatsPersons() ? "data:\n  " + JobDraft.PATIENT_IDS + "\n" : "";
     }
-    String job = new DraftSites(table, asked.method, siteColumn, sites).complete(head);
+    String job = withSites.apply(head, siteColumn);
     JobSpec unusedValid = JobSpec.fromYaml(job);
     return job;
   }
 
   private void group() {
-    if (asked.group != null) {
-      lines.add("group: " + category(take(asked.group, "--group")));
+    if (asked.group() != null) {
+      lines.add("group: " + category(take(asked.group(), "--group")));
     }
   }
 
   private void trees(ColumnProfile label) {
-    if (isBinary(label) || asked.event != null) {
+    if (isBinary(label) || asked.event() != null) {
       event("outcome", label);
     } else if (label.holdsAmounts() || (label.isNumber() && !label.isCategory(MAX_CLASSES))) {
       number("outcome", label);
@@ -148,17 +150,17 @@ final class AnalysisDraft {
       FollowUp found = followUp(label);
       outcome = found.event();
       time = Optional.of(found.time());
-    } else if (asked.method == Method.TREES) {
+    } else if (asked.method() == Method.TREES) {
       trees(label);
-    } else if (asked.method == Method.LOGISTIC) {
+    } else if (asked.method() == Method.LOGISTIC) {
       event("outcome", label);
     } else {
       number("outcome", label);
     }
-    if (asked.method == Method.POISSON) {
+    if (asked.method() == Method.POISSON) {
       time = exposure(label);
     }
-    if (asked.method == Method.KAPLAN_MEIER) {
+    if (asked.method() == Method.KAPLAN_MEIER) {
       return;
     }
     if (!chosen.isEmpty()) {
@@ -168,7 +170,7 @@ final class AnalysisDraft {
     List<ColumnProfile> candidates =
         unused.stream().filter(column -> !isUselessConstant(column)).toList();
     Map<Integer, String> later =
-        LaterColumns.among(candidates, outcome, time, eventValue, asked.method, columns.rows());
+        LaterColumns.among(candidates, outcome, time, eventValue, asked.method(), columns.rows());
     List<String> doubtful =
         candidates.stream()
             .filter(column ->
@@ -191,14 +193,14 @@ final class AnalysisDraft {
   }
 
   private List<ColumnProfile> chosen() {
-    return asked.covariates == null
+    return asked.covariates() == null
         ? List.of()
-        : asked.covariates.stream().map(each -> take(each, "--covariates")).toList();
+        : asked.covariates().stream().map(each -> take(each, "--covariates")).toList();
   }
 
   private ColumnProfile take(String name, String option) {
     ColumnProfile column = columns.named(name, option);
-    Usage.require(
+    Require.that(
         unused.removeIf(same(column)),
         option
             + " names "
@@ -239,7 +241,7 @@ final class AnalysisDraft {
   private record FollowUp(ColumnProfile time, ColumnProfile event) {}
 
   private FollowUp followUp(ColumnProfile label) {
-    boolean labelIsTime = asked.time == null && isAmount(label) && ColumnRoles.TIME.suits(label);
+    boolean labelIsTime = asked.time() == null && isAmount(label) && ColumnRoles.TIME.suits(label);
     Supplier<UserErrorException> unclear =
         () ->
             columns.refused(
@@ -247,7 +249,7 @@ final class AnalysisDraft {
     ColumnProfile time =
         labelIsTime
             ? label
-            : find(ColumnRoles.TIME, asked.time, "--time", AnalysisDraft::isAmount)
+            : find(ColumnRoles.TIME, asked.time(), "--time", AnalysisDraft::isAmount)
                 .orElseThrow(unclear);
     number("time", time);
     if (time.amounts().getMin() < -0x1p-26 * time.amounts().getAverage()
@@ -264,7 +266,7 @@ final class AnalysisDraft {
             ? find(ColumnRoles.EVENT, null, "--label", AnalysisDraft::isBinary).orElseThrow(unclear)
             : label;
     event("event", event);
-    if (asked.time == null && isBinary(event)) {
+    if (asked.time() == null && isBinary(event)) {
       Optional<ColumnProfile> rival = LaterColumns.rivalTime(unused, event, time, columns.rows());
       if (rival.isPresent()) {
         throw columns.refused(
@@ -274,7 +276,7 @@ final class AnalysisDraft {
     }
     group();
     lines.add(
-        asked.method == Method.KAPLAN_MEIER
+        asked.method() == Method.KAPLAN_MEIER
             ? DraftGrid.line(time)
             : "proportional-hazards-test: true");
     return new FollowUp(time, event);
@@ -290,7 +292,7 @@ final class AnalysisDraft {
     Optional<ColumnProfile> exposure =
         find(
             ColumnRoles.EXPOSURE,
-            asked.exposure,
+            asked.exposure(),
             "--exposure",
             column -> isAmount(column) && column.amounts().getMin() > 0);
     exposure.ifPresentOrElse(
@@ -306,7 +308,7 @@ final class AnalysisDraft {
     if (!column.isNumber()) {
       throw columns.refused(
           "has no varying numbers in %s, but the %s of %s is a number: name another column, or another --analysis"
-              .formatted(column.name(), key, asked.method));
+              .formatted(column.name(), key, asked.method()));
     }
     lines.add(key + ": " + shortForm(column));
     lines.addAll(columns.doubts(column));
@@ -316,9 +318,9 @@ final class AnalysisDraft {
     if (asked.isSurvival()
         && column.values().equals(List.of("1"))
         && column.column().gaps() == 0
-        && (asked.event == null
+        && (asked.event() == null
             ? EventCoding.of(column.name(), "1") == EventCoding.MARKS_EVENT
-            : asked.event.equals("1"))) {
+            : asked.event().equals("1"))) {
       lines.add(key + ": {name: " + shortForm(column) + ", values: [0, 1]}");
       lines.add(
           JobDraft.WARNING
@@ -333,7 +335,7 @@ final class AnalysisDraft {
                   Math.max(column.distinctNumbers(), column.values().size()),
                   column.name(),
                   key,
-                  asked.method,
+                  asked.method(),
                   asked.isSurvival()
                       ? ". Recode a competing event as censored: as a missing value, its patients would be left out"
                       : ""));
@@ -401,11 +403,11 @@ final class AnalysisDraft {
               + ": name some by --covariates");
     }
     long count = entries.stream().filter(line -> line.startsWith("- ")).count();
-    int max = asked.method == Method.TREES ? MAX_COLUMNS_OF_TREES : MAX_COLUMNS;
+    int max = asked.method() == Method.TREES ? MAX_COLUMNS_OF_TREES : MAX_COLUMNS;
     if (count > max) {
       throw columns.refused(
           "has %s columns for analysis.%s, but the method %s takes %s: name fewer by --covariates"
-              .formatted(count, key, asked.method, max));
+              .formatted(count, key, asked.method(), max));
     }
     lines.add(key + ":");
     entries.forEach(line -> lines.add("  " + line));
@@ -426,10 +428,10 @@ final class AnalysisDraft {
     List<String> levels =
         isNumeric(column)
             ? List.of()
-            : asked.method == Method.TREES ? column.keptValues() : column.values();
+            : asked.method() == Method.TREES ? column.keptValues() : column.values();
     List<String> rare = levels.isEmpty() ? levels : column.rare(levels);
     // Only trees can read a value that the job does not list.
-    if (!rare.isEmpty() && (asked.method != Method.TREES || rare.equals(levels))) {
+    if (!rare.isEmpty() && (asked.method() != Method.TREES || rare.equals(levels))) {
       columns.tellRare(
           column,
           rare,
@@ -449,14 +451,14 @@ final class AnalysisDraft {
   }
 
   private List<String> entry(ColumnProfile column) {
-    boolean describes = asked.method == Method.TABLE_ONE;
+    boolean describes = asked.method() == Method.TABLE_ONE;
 
     List<String> entry = new ArrayList<>(columns.doubts(column));
     entry.add(0, "- " + variable(column));
     String name = OneLine.of(column.name());
     codes(column).ifPresent(entry::add);
     if (!describes
-        && asked.method != Method.TREES
+        && asked.method() != Method.TREES
         && 10 * column.column().gaps() > columns.rows()) {
       entry.add(
           JobDraft.WARNING
@@ -468,16 +470,16 @@ final class AnalysisDraft {
 
   /** Only a predictor may take rare values as one: a level of a regression must mean something. */
   private boolean hasTooManyLevels(ColumnProfile column) {
-    return asked.method != Method.TREES && !column.holdsAmounts() && !column.isCategory();
+    return asked.method() != Method.TREES && !column.holdsAmounts() && !column.isCategory();
   }
 
   /** Only trees can read the values that other sites have in it. */
   private boolean isUselessConstant(ColumnProfile column) {
-    return asked.method != Method.TREES && column.isConstant();
+    return asked.method() != Method.TREES && column.isConstant();
   }
 
   private boolean isNumeric(ColumnProfile column) {
-    return (column.holdsAmounts() && !(asked.method == Method.TABLE_ONE && isBinary(column)))
+    return (column.holdsAmounts() && !(asked.method() == Method.TABLE_ONE && isBinary(column)))
         || (column.isNumber() && hasTooManyLevels(column));
   }
 
@@ -485,7 +487,7 @@ final class AnalysisDraft {
     if (isNumeric(column)) {
       return shortForm(column);
     }
-    if (asked.method != Method.TREES) {
+    if (asked.method() != Method.TREES) {
       return category(column);
     }
     List<String> kept =

@@ -1,7 +1,7 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.AnalysisRules.Method;
+import io.tributary.common.usage.Require;
 import java.util.List;
 import picocli.CommandLine.Option;
 
@@ -50,22 +50,26 @@ final class AnalysisOptions {
           "For kaplan-meier: a curve for each value of this column. For table-one: a column for each.")
   String group;
 
-  boolean isSurvival() {
-    return method == Method.COX || method == Method.KAPLAN_MEIER;
+  AskedAnalysis asked() {
+    return new AskedAnalysis(method, covariates, time, event, exposure, group);
   }
 
   /** Refuses an option that the method would ignore. */
   void check() {
-    Usage.require(time == null || isSurvival(), "--time goes with --analysis cox or kaplan-meier");
-    Usage.require(
-        event == null || isSurvival() || method == Method.LOGISTIC || method == Method.TREES,
+    Require.that(
+        time == null || asked().isSurvival(), "--time goes with --analysis cox or kaplan-meier");
+    Require.that(
+        event == null
+            || asked().isSurvival()
+            || method == Method.LOGISTIC
+            || method == Method.TREES,
         "--event goes with --analysis cox, kaplan-meier, logistic or trees");
-    Usage.require(
+    Require.that(
         exposure == null || method == Method.POISSON, "--exposure goes with --analysis poisson");
-    Usage.require(
+    Require.that(
         group == null || method == Method.KAPLAN_MEIER || method == Method.TABLE_ONE,
         "--group goes with --analysis kaplan-meier or table-one");
-    Usage.require(
+    Require.that(
         covariates == null || (method != null && method != Method.KAPLAN_MEIER),
         "--covariates goes with --analysis; kaplan-meier takes --group instead");
   }

@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteTexts;
@@ -8,6 +7,7 @@ import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDatasets;
 import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.usage.Require;
 import java.nio.file.Path;
 
 /** Writes a first job that fine-tunes a chat model on conversations. It asks no hub. */
@@ -23,7 +23,7 @@ final class ChatDraft {
 
   /** The text of the job; model, name and sites may be null. */
   static String of(TextCorpus corpus, Path from, String model, String name, Integer sites) {
-    Usage.require(
+    Require.that(
         model == null || !model.isBlank(),
         "--model is empty: name a model, such as " + DEFAULT_MODEL);
     String jobName = FineTuningDraft.jobName(name, from);
@@ -63,7 +63,7 @@ model: {from: %s%s}
         Conversations.of(SiteTexts.of(TextDatasets.concat(corpus.read(null).values())))
             .orElseThrow()
             .report(null);
-    Usage.require(
+    Require.that(
         all.targets() > 0,
         from + " has no conversation to learn from: " + String.join("; ", all.leftOut().keySet()));
     int tokens = all.lengths().ninetyNineOfHundred() / BYTES_A_TOKEN + TOKENS_OF_FORMAT;

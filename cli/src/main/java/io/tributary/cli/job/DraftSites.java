@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.Table;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.OneLine;
@@ -8,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.TableRows;
@@ -53,7 +53,7 @@ final class DraftSites {
             && natural.size() <= SumFormat.MAX_SITES
             && (stated == null || stated == natural.size());
     count = isNatural ? natural.size() : Objects.requireNonNullElse(stated, DEFAULT_COUNT);
-    Usage.require(
+    Require.that(
         count >= 1 && count <= SumFormat.MAX_SITES,
         "--sites is " + count + " but must be 1 to " + SumFormat.MAX_SITES);
     shares =

@@ -22,9 +22,12 @@ final class DraftedEncoder {
   private DraftedEncoder() {}
 
   /** Returns the line of the model, and one with the reason. */
-  static String lines(Collection<TextDataset> parts, Objective objective, boolean pairs) {
+  static String lines(
+      Collection<TextDataset> parts,
+      Optional<String> language,
+      Objective objective,
+      boolean pairs) {
     String usual = FineTuningDraft.DEFAULT_MODEL;
-    Optional<String> language = TextLanguage.otherThanEnglish(parts);
     if (language.isPresent()) {
       return line(MULTILINGUAL)
           + JobDraft.ASSUMED

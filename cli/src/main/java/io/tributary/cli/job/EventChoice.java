@@ -25,20 +25,20 @@ record EventChoice(List<String> levels, Optional<String> remark) {
       ColumnRoles.BY_MEANING.thenComparing(value -> !Words.key(value).equals("0"));
 
   /** Throws {@link UserErrorException} if the user must say it. */
-  static EventChoice of(ColumnProfile column, AnalysisOptions asked) {
+  static EventChoice of(ColumnProfile column, AskedAnalysis asked) {
     String name = OneLine.of(column.name());
     List<String> values = column.values();
-    if (asked.event != null) {
-      int at = Vocabulary.ofValues(values).indexOf(asked.event);
+    if (asked.event() != null) {
+      int at = Vocabulary.ofValues(values).indexOf(asked.event());
       if (at < 0) {
         throw UserErrorException.usage(
             "--event is %s but must be a value of %s: %s or %s"
-                .formatted(OneLine.of(asked.event), name, values.get(0), values.get(1)));
+                .formatted(OneLine.of(asked.event()), name, values.get(0), values.get(1)));
       }
       return new EventChoice(List.of(values.get(1 - at), values.get(at)), Optional.empty());
     }
     // Trees predict either value equally well, so there a guess is harmless.
-    boolean mayGuess = asked.method == Method.TREES;
+    boolean mayGuess = asked.method() == Method.TREES;
     ClassOrder order =
         ClassOrder.of(values, column.spellings(), mayGuess ? ColumnRoles.EVENT_LAST : EVIDENT);
     List<String> levels = order.classes();

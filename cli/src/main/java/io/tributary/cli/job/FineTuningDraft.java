@@ -29,8 +29,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -61,6 +63,7 @@ public final class FineTuningDraft {
    * @param model null for the default
    * @param name null for one after the texts' file
    * @param sites null to leave the cohort open
+   * @param otherLanguage names the texts' language, unless it is English
    * @throws UserErrorException if the texts make no job
    */
   static String of(
@@ -70,6 +73,7 @@ public final class FineTuningDraft {
       String model,
       String name,
       Integer sites,
+      Function<Collection<TextDataset>, Optional<String>> otherLanguage,
       Consumer<String> remarks) {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
@@ -102,7 +106,7 @@ public final class FineTuningDraft {
                 objective == Objective.CLASSIFICATION && !pairs ? "fine-tuning" : "text-tasks",
                 validName(name, from, sites))
         + (model == null
-            ? DraftedEncoder.lines(parts, objective, pairs)
+            ? DraftedEncoder.lines(parts, otherLanguage.apply(parts), objective, pairs)
             : "model: {from: " + modelName(model) + "}\n")
         + keys;
   }

@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.SiteImages;
@@ -8,6 +7,7 @@ import io.tributary.client.data.internal.texts.LabelLayout;
 import io.tributary.client.sources.ImageCorpus;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
+import io.tributary.common.usage.Require;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
 import io.tributary.training.pretrained.internal.formats.Modality;
@@ -44,16 +44,16 @@ final class ImageDraft {
       @Nullable String name,
       @Nullable Integer sites,
       Consumer<String> remarks) {
-    Usage.require(
+    Require.that(
         !wanted.pairs(), "--pairs is for texts, but " + from + " holds images: leave it out");
-    Usage.require(
+    Require.that(
         model == null || !model.isBlank(),
         "--model is empty: name a model, such as " + DEFAULT_MODEL);
     if (model != null) {
       requireImageModel(model, from, remarks);
     }
     List<String> doubts = corpus.doubts();
-    Usage.require(doubts.isEmpty(), String.join("\n  ", doubts));
+    Require.that(doubts.isEmpty(), String.join("\n  ", doubts));
     LabelLayout layout = LabelLayout.of(corpus.parts(null).values());
     SiteImages images = SiteImages.concat(corpus.read(null, remarks).values());
     images.blankWarning(null).ifPresent(remarks);
@@ -63,7 +63,7 @@ final class ImageDraft {
             .filter(label -> !label.isEmpty())
             .map(label -> new AnnotatedText("", label, Markup.NONE))
             .toList();
-    Usage.require(
+    Require.that(
         !labels.isEmpty(),
         from
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
@@ -105,7 +105,7 @@ final class ImageDraft {
       return;
     }
     Path config = directory.resolve(SourceFiles.CONFIG);
-    Usage.require(
+    Require.that(
         !Files.exists(config) || Modality.of(HuggingFaceConfig.read(config)) == Modality.IMAGES,
         "--model %s reads texts, but %s holds images: name a model of images, such as %s. For the texts of a table, name their column by --text"
             .formatted(model, from, DEFAULT_MODEL));

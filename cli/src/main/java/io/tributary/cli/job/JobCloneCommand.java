@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.base.JobMethod;
 import io.tributary.common.base.MoreClasses;
 import io.tributary.common.base.StatedJob;
@@ -11,6 +10,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.usage.Require;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.internal.views.BegunJobs;
@@ -83,7 +83,7 @@ final class JobCloneCommand extends JobQuestion {
 
   @Override
   public Integer call() {
-    Usage.require(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
+    Require.that(!print || !waiting.wanted, "--print submits nothing: leave out --wait");
     JobReader jobs = jobs();
     Submission stored = BegunJobs.named(source, jobs);
     Submission job =

@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.CoordinatorQuestion;
 import io.tributary.cli.options.NewOutput;
@@ -25,6 +24,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.internal.keys.DraftText;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.form.Draft;
@@ -152,22 +152,27 @@ final class JobNewCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    Usage.require(
+    Require.that(
         (from == null) != (statistics == null),
         "state either --from FILE or --from-statistics JOB");
     boolean asksForTexts =
         textColumns != null || model != null || pairs || (objective != null && !isOfTable());
     analysis.check();
     if (analysis.method != null) {
-      Usage.require(
+      Require.that(
           from != null && !asksForTexts && objective == null,
           "--analysis drafts from a table: state --from FILE, without the options for texts");
+      Table table = tables.read(from);
       return write(
-          new AnalysisDraft(tables.read(from), person(), analysis, this::warn)
-              .job(label, name, sites),
+          new AnalysisDraft(table, person(), analysis.asked(), this::warn)
+              .job(
+                  label,
+                  name,
+                  (head, column) ->
+                      new DraftSites(table, analysis.method, column, sites).complete(head)),
           "its columns and values come from your table.");
     }
-    Usage.require(
+    Require.that(
         !continuesTable(),
         "--model is the model of a table, which keeps its job: to continue it, see docs/how-to/next-month.md");
     FineTuningDraft.Wanted wanted = new FineTuningDraft.Wanted(objective, pairs, label);
@@ -192,22 +197,31 @@ final class JobNewCommand extends Verb {
         return write(draft, "it fine-tunes a chat model on your conversations.");
       }
       if (LanguageModelDraft.isWanted(corpus, wanted)) {
-        String draft = LanguageModelDraft.of(corpus, from, model, name, sites);
+        String draft =
+            LanguageModelDraft.of(corpus, from, model, name, sites, TextLanguage::otherThanEnglish);
         corpus.warnings().forEach(this::warn);
         return write(draft, "it may tell the name and the language of your texts.");
       }
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
-            FineTuningDraft.of(corpus, from, wanted, model, name, sites, this::remark),
+            FineTuningDraft.of(
+                corpus,
+                from,
+                wanted,
+                model,
+                name,
+                sites,
+                TextLanguage::otherThanEnglish,
+                this::remark),
             "its classes or its scaling come from your texts.");
       }
     }
-    Usage.require(
+    Require.that(
         !asksForTexts,
         "--text and --model are for texts: they do not go with --from-statistics, --decimal-comma or --resize");
     // A file that cannot be read may be why no label was found.
     Table table = from == null ? null : tables.read(from);
-    Usage.require(
+    Require.that(
         label != null,
         "--label is missing: name the column to predict, or for texts their column by --text. To learn written answers, name --prompt-column and --completion-column");
     String job;

@@ -1,13 +1,15 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDataset;
 import io.tributary.common.job.Objective;
+import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,7 @@ final class LanguageModelDraft {
   static boolean isWanted(TextCorpus corpus, FineTuningDraft.Wanted wanted) {
     boolean unlabelled = wanted.label() == null && !wanted.pairs();
     if (wanted.objective() == Objective.LANGUAGE_MODEL) {
-      Usage.require(
+      Require.that(
           unlabelled,
           "--label and --pairs do not go with --objective language-model: leave them out");
       return true;
@@ -38,8 +40,9 @@ final class LanguageModelDraft {
       Path from,
       @Nullable String model,
       @Nullable String name,
-      @Nullable Integer sites) {
-    Usage.require(
+      @Nullable Integer sites,
+      Function<Collection<TextDataset>, Optional<String>> otherLanguage) {
+    Require.that(
         model == null || !model.isBlank(),
         "--model is empty: name a model, such as " + ChatDraft.DEFAULT_MODEL);
     Collection<TextDataset> parts = corpus.read(null).values();
@@ -55,16 +58,15 @@ final class LanguageModelDraft {
                 FineTuningDraft.modelName(
                     Objects.requireNonNullElse(model, ChatDraft.DEFAULT_MODEL)),
                 JobDraft.ASSUMED)
-        + (model == null ? languageWarning(parts) : "")
+        + (model == null
+            ? otherLanguage.apply(parts).map(LanguageModelDraft::languageWarning).orElse("")
+            : "")
         + (sites == null ? "" : "round: {cohort: " + sites + "}  # how many sites\n");
   }
 
-  private static String languageWarning(Collection<TextDataset> parts) {
-    return TextLanguage.otherThanEnglish(parts)
-        .map(language ->
-            "# WARNING: many texts are in "
-                + language
-                + ", but this model has learned English: name another by --model\n")
-        .orElse("");
+  private static String languageWarning(String language) {
+    return "# WARNING: many texts are in "
+        + language
+        + ", but this model has learned English: name another by --model\n";
   }
 }

@@ -1,6 +1,5 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
 import io.tributary.client.data.cells.LabelCells;
@@ -12,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
 import io.tributary.common.tags.Tag;
+import io.tributary.common.usage.Require;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
@@ -82,7 +82,7 @@ final class TaskDraft {
                 ? List.of(Objective.MULTI_LABEL)
                 : List.of(Objective.CLASSIFICATION, Objective.MULTI_LABEL, Objective.REGRESSION);
     if (stated != null) {
-      Usage.require(
+      Require.that(
           possible.contains(stated),
           "--objective is %s but the labels of %s serve %s: leave it out, or name another --label"
               .formatted(stated, from, possible));
@@ -176,10 +176,10 @@ final class TaskDraft {
                     .map(label -> text.words().isEmpty() ? label : Tag.of(label).type()))
             .filter(type -> !type.isEmpty() && !type.equals(Tag.OUTSIDE))
             .collect(Collectors.groupingBy(type -> type, TreeMap::new, Collectors.counting()));
-    Usage.require(
+    Require.that(
         !types.isEmpty(),
         from + " has no entity: give texts with tags such as B-PER, or with spans");
-    Usage.require(
+    Require.that(
         !types.keySet().stream().allMatch(type -> Numeral.of(type).isNumber()),
         from
             + " has numbers for tags: name them by data.labels in the file of --config, such as {0: O, 1: B-PER, 2: I-PER}");
@@ -201,8 +201,7 @@ final class TaskDraft {
     double mean = Arrays.stream(values).average().orElse(0);
     double variance =
         Arrays.stream(values).map(value -> (value - mean) * (value - mean)).average().orElse(0);
-    Usage.require(
-        variance > 0, "the labels of " + from + " are all the same: name another --label");
+    Require.that(variance > 0, "the labels of " + from + " are all the same: name another --label");
     BigDecimal deviation = BigDecimal.valueOf(Math.sqrt(variance)).round(new MathContext(2));
     return "{mean: %s, deviation: %s}"
         .formatted(

@@ -1,6 +1,6 @@
 package io.tributary.cli.job;
 
-import io.tributary.cli.Usage;
+import io.tributary.common.usage.Require;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -19,7 +19,7 @@ final class WaitOptions {
   private @Nullable Integer seconds;
 
   @Nullable Duration timeout() {
-    Usage.require(wanted || seconds == null, "--timeout limits the waiting: add --wait");
+    Require.that(wanted || seconds == null, "--timeout limits the waiting: add --wait");
     return timeout(seconds);
   }
 
@@ -27,7 +27,7 @@ final class WaitOptions {
     if (seconds == null) {
       return null;
     }
-    Usage.requireRange("--timeout", seconds, 0, Integer.MAX_VALUE);
+    Require.range("--timeout", seconds, 0, Integer.MAX_VALUE);
     return Duration.ofSeconds(seconds);
   }
 }

@@ -2,7 +2,6 @@ package io.tributary.cli.model;
 
 import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.common.analysis.methods.AnalysisState;
@@ -17,6 +16,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.training.jobs.MergedBase;
 import java.nio.file.Path;
 import java.util.List;
@@ -78,7 +78,7 @@ final class ModelCommand extends Noun {
         StoredAnalysis analysis = new StoredAnalysis(model);
         return analysis.print(output, report == null ? List.of() : analysis.write(report, force));
       }
-      Usage.require(
+      Require.that(
           report == null,
           "--report is for an analysis: `tributary job report` writes that of a trained model");
       ModelView view = ModelView.of(model.description());
@@ -152,7 +152,7 @@ final class ModelCommand extends Noun {
       ModelDirectory b = new ModelDirectory(second);
       ModelDescription ofA = a.description();
       ModelDescription ofB = b.description();
-      Usage.require(
+      Require.that(
           ofA.config().base() == null
               || ofB.config().base() == null
               || ofA.config().base().digest().equals(ofB.config().base().digest()),
@@ -212,7 +212,7 @@ final class ModelCommand extends Noun {
       }
       TransformerConfig merged =
           config.base() == null
-              ? Usage.checked(() -> LoraMerge.merged(config))
+              ? Require.checked(() -> LoraMerge.merged(config))
               : MergedBase.under(config, model, out.toString());
       float[] weights =
           config.base() == null

@@ -2,7 +2,6 @@ package io.tributary.cli.model;
 
 import io.tributary.cli.Output;
 import io.tributary.cli.OutputFormat;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.client.train.ProgramFile;
@@ -11,6 +10,7 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.training.network.NetworkKind;
 import io.tributary.training.network.NetworkProgram;
 import io.tributary.training.network.NetworkTensor;
@@ -78,7 +78,7 @@ final class ModelDescribeCommand extends Verb {
     List<NetworkTensor> tensors = tensors(kind());
     requireNames(tensors);
     ExternalConfig external =
-        Usage.checked(() -> NetworkBlock.of(program.digest(), tensors, frozen));
+        Require.checked(() -> NetworkBlock.of(program.digest(), tensors, frozen));
     String digest = out == null ? null : write(external, tensors);
     return Output.print(
         out(),

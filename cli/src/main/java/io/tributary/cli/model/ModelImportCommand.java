@@ -1,7 +1,6 @@
 package io.tributary.cli.model;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.common.config.OneLine;
@@ -9,6 +8,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.pretrained.BaseImport;
@@ -95,14 +95,14 @@ final class ModelImportCommand extends Verb {
 
   @Override
   public Integer call() {
-    Usage.require(
+    Require.that(
         named != null || flatSource != null,
         "--model is missing: name a directory, or OWNER/MODEL on the hub");
-    Usage.require(
+    Require.that(
         named == null || flatSource == null, "both --model and --from are given: leave out one");
     Path from = named != null ? named : flatSource;
     if (contextLength != null) {
-      Usage.requireRange("--context-length", contextLength, 1, MAX_CONTEXT);
+      Require.range("--context-length", contextLength, 1, MAX_CONTEXT);
     }
     ImportOptions options =
         new ImportOptions(head, classes, pooling, contextLength, freezeEmbeddings, seed);
@@ -115,12 +115,12 @@ final class ModelImportCommand extends Verb {
           ? withBase(checkpoint, options)
           : flat(checkpoint, options);
     }
-    Usage.require(
+    Require.that(
         pooling == null && !freezeEmbeddings,
         "--pooling and --freeze-embeddings go with --from: see docs/reference/flat-import.md");
-    Usage.require(!Files.isRegularFile(from), from + " is a file: name the model's directory");
+    Require.that(!Files.isRegularFile(from), from + " is a file: name the model's directory");
     CheckpointImport checkpoint = checkpoint(from);
-    Usage.require(
+    Require.that(
         Files.exists(checkpoint.from()),
         from + " does not exist: name a directory, or OWNER/MODEL on the hub");
     return withBase(checkpoint, options);

@@ -1,9 +1,9 @@
 package io.tributary.cli.options;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.common.tls.CertificateFiles;
+import io.tributary.common.usage.Require;
 import io.tributary.common.wire.Route;
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
@@ -74,10 +74,10 @@ public abstract class CoordinatorQuestion extends Verb {
     private Path httpsCa;
 
     public boolean isAsked(Path config) {
-      Usage.require(
+      Require.that(
           (config == null) != (address == null),
           "state either --config FILE or --coordinator HOST");
-      Usage.require(
+      Require.that(
           httpsCa == null || address != null, "--https-ca goes with --coordinator https://...");
       return address != null;
     }
@@ -88,7 +88,7 @@ public abstract class CoordinatorQuestion extends Verb {
     }
 
     public AdminClient client() {
-      Usage.require(
+      Require.that(
           Files.exists(identity.resolve(CertificateFiles.PERSON)),
           "%s has no %s: name the directory of `tributary certs issue --operator NAME` by --identity"
               .formatted(identity, CertificateFiles.PERSON));

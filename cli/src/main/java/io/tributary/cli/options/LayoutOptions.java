@@ -1,8 +1,8 @@
 package io.tributary.cli.options;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.internal.conversations.PromptRows;
+import io.tributary.common.usage.Require;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +91,7 @@ public final class LayoutOptions {
 
   /** What the command line states, by the keys under {@code data} in a site's file. */
   public Map<String, Object> stated() {
-    Usage.require(
+    Require.that(
         !decimalComma || !decimalPoint,
         "--decimal-comma and --decimal-point contradict each other: give one");
     Map<String, Object> keys = new HashMap<>();
@@ -106,7 +106,7 @@ public final class LayoutOptions {
     if (promptColumns != null || completionColumn != null) {
       keys.put(
           "chat",
-          Usage.checked(() -> new ChatColumns(null, promptColumns, completionColumn, null)));
+          Require.checked(() -> new ChatColumns(null, promptColumns, completionColumn, null)));
     }
     keys.put(
         "missing-values", missingValues == null ? null : List.of(missingValues.split(" *, *", -1)));

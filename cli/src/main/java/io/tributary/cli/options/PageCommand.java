@@ -1,6 +1,5 @@
 package io.tributary.cli.options;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.progress.PageLink;
 import io.tributary.common.access.Passes;
@@ -8,6 +7,7 @@ import io.tributary.common.access.SignIns;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.store.HomeLock;
+import io.tributary.common.usage.Require;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.temporal.ChronoUnit;
@@ -76,7 +76,7 @@ public abstract class PageCommand extends Verb {
     }
     SignIns signIns = new SignIns(home, Clock.systemUTC());
     if (list) {
-      Usage.require(
+      Require.that(
           person == null && revoked == null && !viewOnly && !open,
           "--list only lists: leave out --person, --revoke, --view-only and --open");
       List<SignIns.SignIn> all = signIns.list(rules(home));
@@ -88,7 +88,7 @@ public abstract class PageCommand extends Verb {
       return 0;
     }
     if (revoked != null) {
-      Usage.require(
+      Require.that(
           person == null && !viewOnly && !open,
           "--revoke makes no link: leave out --person, --view-only and --open");
       Set<String> signedOn = signIns.revoke(revoked);

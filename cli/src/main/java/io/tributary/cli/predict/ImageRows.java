@@ -1,6 +1,5 @@
 package io.tributary.cli.predict;
 
-import io.tributary.cli.Usage;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Rows;
@@ -8,6 +7,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.client.data.internal.files.SourceKeys;
 import io.tributary.client.data.internal.images.ImageColumns;
 import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class ImageRows {
     Path path = SourceKeys.location(stated);
     Optional<ImageColumns> table =
         Files.isDirectory(path) ? Optional.empty() : ImageColumns.of(stated);
-    Usage.require(
+    Require.that(
         table.isPresent() || !FileFormats.at(path).hasRows() || !Files.exists(path),
         "the model reads images, but no column of "
             + path
@@ -43,7 +43,7 @@ final class ImageRows {
         ImageListing.of(source, DataLimits.standard(), null).stream()
             .map(ImageListing.Listed::file)
             .toList();
-    Usage.require(!files.isEmpty(), path + " holds no images: name one, or a folder of them");
+    Require.that(!files.isEmpty(), path + " holds no images: name one, or a folder of them");
     if (table.isEmpty()) {
       return new Asked(
           List.of("file"),
@@ -58,7 +58,7 @@ final class ImageRows {
           names.addAll(header);
           return (file, line, row) -> cells.add(List.of(row));
         });
-    Usage.require(cells.size() == files.size(), path + " has changed while it was read: try again");
+    Require.that(cells.size() == files.size(), path + " has changed while it was read: try again");
     return new Asked(
         names,
         IntStream.range(0, files.size())

@@ -1,6 +1,5 @@
 package io.tributary.cli.predict;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelCaveats;
 import io.tributary.cli.model.ModelHome;
@@ -161,29 +160,29 @@ final class PredictCommand extends Verb {
         description.config() instanceof TextModelConfig
             && Set.of(Objective.LANGUAGE_MODEL, Objective.INFILLING)
                 .contains(Objective.of(description.config()));
-    Usage.require(
+    Require.that(
         writes || maxTokens == null, "--max-tokens is for a model that writes text: leave it out");
-    Usage.require(
+    Require.that(
         writes || !answers.areStated(),
         "--tools and --schema are for a model that writes text: leave them out");
-    Usage.require(
+    Require.that(
         !ofAnalysis || !explain,
         "--explain is for neural networks: `tributary model show` prints the coefficients or feature importance of an analysis");
     asked.requirePredicts();
     boolean ofImages = VisionRules.of(description.config()).isPresent();
-    Usage.require(
+    Require.that(
         !ofImages || (!explain && text == null),
         "--explain is for tables and --text for texts, but the model reads images: leave them out");
-    Usage.require(
+    Require.that(
         table != null || !explain,
         "--explain is for tables, but the model reads texts: leave it out");
-    Usage.require(
+    Require.that(
         (table == null && !ofAnalysis) || text == null,
         "--text is for texts, but the model reads a table: leave it out");
     classes = asked.classes();
     boolean multiLabel = Objective.of(description.config()) == Objective.MULTI_LABEL;
     boolean tags = Objective.of(description.config()) == Objective.TOKEN_CLASSIFICATION;
-    Usage.require(
+    Require.that(
         threshold == null
             || (threshold > 0 && threshold < 1 && !tags && (multiLabel || classes.size() == 2)),
         "--threshold is "
@@ -211,7 +210,7 @@ final class PredictCommand extends Verb {
     } else if (ofImages) {
       answerImages(asked, outputs);
     } else if (table != null && table.image() != null) {
-      Usage.require(!explain, "--explain is for tables, but the model reads images: leave it out");
+      Require.that(!explain, "--explain is for tables, but the model reads images: leave it out");
       answerPictures(asked, outputs);
     } else if (table != null || ofAnalysis) {
       answerRows(asked, outputs);
@@ -311,7 +310,7 @@ final class PredictCommand extends Verb {
   private void answerPictures(AskedModel asked, OutputDecoder outputs) throws IOException {
     DataSource source = tables.source(data);
     int files = DataFiles.at(data).size();
-    Usage.require(files > 0, data + " holds no images: name one, or a folder of them");
+    Require.that(files > 0, data + " holds no images: name one, or a folder of them");
     try (PixelPredictor predictor = new PixelPredictor(asked, outputs)) {
       write(
           List.of("file", "picture"),
@@ -378,7 +377,7 @@ final class PredictCommand extends Verb {
             .or(() -> TaskColumns.pairIn(first.names()).filter(any -> asked.mayReadPairs()))
             .orElse(List.of(TextColumns.TEXT));
     boolean pairs = asked.mayReadPairs() && names.size() == 2;
-    Usage.require(
+    Require.that(
         pairs || asked.description().textConfig().head().pairs() == null,
         "the model reads pairs of texts: name two columns, as by --text FIRST,SECOND");
     List<Integer> columns = names.stream().map(name -> first.column(name, "--text")).toList();
@@ -455,7 +454,7 @@ final class PredictCommand extends Verb {
                   parts.add(row, row.text().text().length());
                 });
             parts.finish();
-            Usage.require(answers.texts() > 0, data + " holds no text: name another --data");
+            Require.that(answers.texts() > 0, data + " holds no text: name another --data");
           });
       LiveLine.finish();
       (out == null ? err() : out()).println(OneLine.of(answers.summary(), Integer.MAX_VALUE));

@@ -1,7 +1,6 @@
 package io.tributary.cli.predict;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.cli.Usage;
 import io.tributary.cli.options.AnswerOptions;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
@@ -13,6 +12,7 @@ import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Tool;
 import io.tributary.training.chat.ToolCall;
 import io.tributary.training.grammar.JsonSchema;
@@ -51,7 +51,7 @@ final class PromptAnswers {
   }
 
   PromptAnswers(PromptRows rows, AnswerOptions options) {
-    Usage.require(
+    Require.that(
         !options.areStated() || rows.shape() != PromptRows.Shape.TEXTS,
         "--tools and --schema are for prompts, but the rows are texts to continue: name --prompt-column");
     this.rows = rows;

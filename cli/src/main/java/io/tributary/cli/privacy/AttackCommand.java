@@ -1,6 +1,5 @@
 package io.tributary.cli.privacy;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.Counted;
@@ -19,6 +18,7 @@ import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.attack.Attack;
 import io.tributary.simulation.attack.Corpus;
 import io.tributary.simulation.attack.Defence;
@@ -235,7 +235,7 @@ final class AttackCommand extends Verb {
       attacks.removeIf(attack -> !wanted(attack.question().toString()));
       List<Corpus> corpora = corpora(scratch.path());
       boolean pretrained = corpora.stream().anyMatch(Corpus.Texts.class::isInstance);
-      Usage.require(
+      Require.that(
           pretrained || (text == null && label == null),
           "--text and --label are for membership inference on a job with model.from: leave them out");
       trials = Objects.requireNonNullElse(trials, pretrained ? 1 : 4);
@@ -275,7 +275,7 @@ final class AttackCommand extends Verb {
       }
       throw e;
     }
-    Usage.require(
+    Require.that(
         !report.isEmpty(),
         "no attack of --only suits this data: docs/reference/attacks.md says what each needs");
     LiveLine.finish();
@@ -306,29 +306,29 @@ final class AttackCommand extends Verb {
         rules == null
             ? AggregationRules.names()
             : rules; // not before: a help text loads no library
-    Usage.require(job == null || on == null, "state --job or --on, not both");
+    Require.that(job == null || on == null, "state --job or --on, not both");
     List<String> parts =
         Stream.concat(
                 Stream.of(Attack.Question.values()).map(Object::toString), Stream.of(POISONING))
             .toList();
-    Usage.require(
+    Require.that(
         on == null || DATA.containsAll(on), "--on is " + on + " but may only name " + DATA);
-    Usage.require(
+    Require.that(
         only == null || parts.containsAll(only),
         "--only is " + only + " but may only name " + parts);
-    Usage.require(
+    Require.that(
         AggregationRules.names().containsAll(rules),
         "--rules is " + rules + " but may only name " + AggregationRules.names());
     if (trials != null) {
-      Usage.requireRange("--trials", trials, 1, 1_000);
+      Require.range("--trials", trials, 1, 1_000);
     }
-    Usage.requireRange("--sites", sites, 1, 1_000);
-    Usage.requireRange("--attackers", attackers, 0, sites);
-    Usage.require(Double.isFinite(factor), "--factor is " + factor + " but must be finite");
-    Usage.require(
+    Require.range("--sites", sites, 1, 1_000);
+    Require.range("--attackers", attackers, 0, sites);
+    Require.that(Double.isFinite(factor), "--factor is " + factor + " but must be finite");
+    Require.that(
         job != null || data == null || Files.isDirectory(data),
         "--data " + data + " is no directory");
-    Usage.require(
+    Require.that(
         out == null || out.toString().endsWith(".csv"),
         "--out is " + out + " but must end in .csv");
     for (String ending :
@@ -363,12 +363,12 @@ final class AttackCommand extends Verb {
       JobSpec own = OwnJobs.read(job);
       ownJob = own;
       if (own.modelConfig() instanceof TableConfig) {
-        Usage.require(data != null, "the job reads a table: name it by --data FILE");
+        Require.that(data != null, "the job reads a table: name it by --data FILE");
         Table table = tables.read(data);
         dataDigest = "-" + new TableRows(table, null, null, null).digest().substring(0, 8);
         corpora.add(OwnJobs.rows(own.name(), own, table));
       } else if (own.model().base() != null && !attacks.isEmpty()) {
-        Usage.require(data != null, "the job reads texts: name them by --data FILE");
+        Require.that(data != null, "the job reads texts: name them by --data FILE");
         corpora.add(
             OwnJobs.texts(
                 own,
@@ -394,7 +394,7 @@ final class AttackCommand extends Verb {
     }
     for (Corpus corpus : corpora) {
       int least = Math.max(Trial.LEAST_RECORDS, wanted(POISONING) ? 4 * sites : 0);
-      Usage.require(
+      Require.that(
           corpus.count() >= least,
           "%s has %s usable records but the attacks need %s: give more%s"
               .formatted(
@@ -450,7 +450,7 @@ final class AttackCommand extends Verb {
   }
 
   private void requirePoisonable() {
-    Usage.require(
+    Require.that(
         ownJob == null
             || ownJob.model().base() == null
             || (ownJob.model().head().languageModel()

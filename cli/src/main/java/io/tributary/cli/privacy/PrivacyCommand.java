@@ -4,7 +4,6 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.SiteQuestion;
 import io.tributary.cli.progress.Counted;
@@ -22,6 +21,7 @@ import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.tls.SiteName;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.attack.EpsilonAudit;
 import io.tributary.simulation.attack.HeadAudit;
 import io.tributary.simulation.attack.SharedNoiseAudit;
@@ -72,13 +72,13 @@ public final class PrivacyCommand extends Noun {
 
     /** Checks all options. */
     double rate() {
-      Usage.require(
+      Require.that(
           steps != null
               && (rate == null
                   ? records != null && batchSize != null
                   : records == null && batchSize == null),
           "state --steps, and either --rate, or --records and --batch-size");
-      return Usage.checked(() -> {
+      return Require.checked(() -> {
         Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
         Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
         requireNoise("--noise", noise);
@@ -94,7 +94,7 @@ public final class PrivacyCommand extends Noun {
   }
 
   private static void requireNoise(String option, Double noise) {
-    Usage.require(
+    Require.that(
         noise == null || (noise >= 0.01 && noise <= Accountant.MAX_NOISE),
         option + " is " + noise + " but must be 0.01 to " + Accountant.MAX_NOISE);
   }
@@ -127,14 +127,13 @@ public final class PrivacyCommand extends Noun {
     @Override
     public Integer call() {
       double rate = steps.rate();
-      Usage.require(
-          (epsilon == null) != (steps.noise == null), "state either --noise or --epsilon");
+      Require.that((epsilon == null) != (steps.noise == null), "state either --noise or --epsilon");
       try {
         PrivacyRules.requireBounds(epsilon == null ? 1 : epsilon, delta, "");
       } catch (IllegalArgumentException e) {
         throw usage(String.valueOf(e.getMessage()).replace("privacy.", "--"), e);
       }
-      Usage.require(
+      Require.that(
           steps.records == null || delta * steps.records < 1,
           "--delta is " + delta + " but must be below 1 / --records: lower it");
       long all = (long) steps.steps * steps.rounds;
@@ -200,9 +199,9 @@ public final class PrivacyCommand extends Noun {
     @Override
     public Integer call() {
       requireNoise("--noise", noise);
-      Usage.requireRange("--values", values, 1, 500_000);
+      Require.range("--values", values, 1, 500_000);
       JobSpec stated = JobFiles.read(job);
-      Usage.require(
+      Require.that(
           stated.protectsRecords() && stated.rounds() > 0,
           job + " has no epsilon to audit: state privacy.protect: record, and rounds");
       EpsilonAudit.Result found = audited(stated);
@@ -324,10 +323,10 @@ public final class PrivacyCommand extends Noun {
       if (dataset != null) {
         var unusedUnlessUnknown = site.forDataset(dataset);
       }
-      Usage.require(
+      Require.that(
           add == null || dataset == null, "--add counts against every budget: leave --dataset out");
       if (add != null) {
-        Usage.require(
+        Require.that(
             SiteName.ifValid(add).isPresent() && steps.noise != null,
             "--add needs --noise, and a name of 1 to 63 of a-z 0-9 . _ -");
         requireNoise("--judge-noise", judgeNoise);
@@ -342,7 +341,7 @@ public final class PrivacyCommand extends Noun {
             steps.steps,
             judgeNoise);
       } else {
-        Usage.require(
+        Require.that(
             steps.noise == null && steps.steps == null && judgeNoise == null,
             "--noise and --steps go with --add NAME: nothing was entered");
       }

@@ -3,7 +3,6 @@ package io.tributary.cli.privacy;
 import static java.util.Objects.requireNonNull;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.evaluate.ModelOrigin;
 import io.tributary.cli.model.ModelPath;
@@ -122,28 +121,27 @@ final class RecallCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    Usage.require(
+    Require.that(
         (name == null) != (model == null), "state either a JOB with --config FILE, or --model DIR");
-    Usage.require(
+    Require.that(
         data == null || unseen != null,
         "--unseen is missing: name texts like those of --data that the model never saw");
-    Usage.require(
+    Require.that(
         !tables.stated().excludesTexts(),
         "--decimal-comma and --resize are not for texts: leave them out");
-    Usage.requireRange("--texts", maxTexts, 1, 1_000_000);
-    Usage.requireRange("--tokens", tokens, Recall.MIN_TOKENS, 1_000);
+    Require.range("--texts", maxTexts, 1, 1_000_000);
+    Require.range("--tokens", tokens, Recall.MIN_TOKENS, 1_000);
     FinishedJob finished = name != null || data == null ? finished() : null;
-    Usage.require(
-        finished != null || jobFile == null, "--job goes with a site's JOB: leave it out");
+    Require.that(finished != null || jobFile == null, "--job goes with a site's JOB: leave it out");
     AskedModel asked =
         AskedModel.at(model != null ? model : requireNonNull(finished).model().path());
-    Usage.require(
+    Require.that(
         asked.description().config() instanceof TextModelConfig config
             && Set.of(Objective.LANGUAGE_MODEL, Objective.INFILLING).contains(Objective.of(config)),
         "this model writes no text, so it repeats none: `tributary privacy attack` tests what its updates reveal");
     ModelOrigin origin = new ModelOrigin(asked, initialWeights);
     JobSpec job = finished == null ? origin.textJob() : finished.job();
-    Usage.require(
+    Require.that(
         job.modelConfig().equals(asked.description().config()),
         "--model is not a model of this site's job "
             + job.name()

@@ -2,7 +2,6 @@ package io.tributary.cli.reproduce;
 
 import io.tributary.cli.Distribution;
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.simulate.Recipe;
 import io.tributary.cli.simulate.SimulateCommand;
@@ -12,6 +11,7 @@ import io.tributary.cli.simulate.StudyOptions.Setting;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.study.Score;
 import io.tributary.simulation.study.Study;
 import io.tributary.simulation.study.Trials;
@@ -85,10 +85,10 @@ final class ReproduceCommand extends Verb {
     List<String> names =
         recipe.rows().stream().map(row -> row.name().toLowerCase(Locale.ROOT)).toList();
     only.replaceAll(row -> row.toLowerCase(Locale.ROOT));
-    Usage.require(
+    Require.that(
         names.containsAll(only),
         "--only is " + String.join(",", only) + " but the rows are " + String.join(", ", names));
-    Usage.require(!set.containsKey("seed"), "--set seed: the seeds count up from the recipe's job");
+    Require.that(!set.containsKey("seed"), "--set seed: the seeds count up from the recipe's job");
     List<Recipe.Row> rows =
         recipe.rows().stream()
             .filter(row -> only.isEmpty() || only.contains(row.name().toLowerCase(Locale.ROOT)))

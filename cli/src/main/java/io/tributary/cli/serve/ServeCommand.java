@@ -1,7 +1,6 @@
 package io.tributary.cli.serve;
 
 import io.netty.handler.ssl.SslContext;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelCaveats;
 import io.tributary.cli.model.ModelHome;
@@ -12,6 +11,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
+import io.tributary.common.usage.Require;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.PrivateKey;
@@ -106,22 +106,22 @@ final class ServeCommand extends Verb {
   }
 
   private Access access() {
-    Usage.requireRange("--port", port, 0, 65_535);
+    Require.range("--port", port, 0, 65_535);
     InetSocketAddress address = new InetSocketAddress(host, port);
-    Usage.require(
+    Require.that(
         !address.isUnresolved(),
         "--host is " + OneLine.of(host) + ", which has no address: name one of this machine");
     String apiKey = System.getenv(KEY_VARIABLE);
-    Usage.require(
+    Require.that(
         apiKey == null || apiKey.matches("[!-~]{" + MIN_KEY_LENGTH + ",}"),
         "%s must have at least %d characters of ASCII, and no space: take the output of `openssl rand -hex 16`"
             .formatted(KEY_VARIABLE, MIN_KEY_LENGTH));
-    Usage.require(
+    Require.that(
         (certificate == null) == (key == null), "--certificate and --key go together: give both");
-    Usage.require(
+    Require.that(
         certificate == null || !noTls, "--certificate does not go with --no-tls: leave one out");
     if (!address.getAddress().isLoopbackAddress()) {
-      Usage.require(
+      Require.that(
           apiKey != null,
           "other machines can reach %s: set %s to a secret of at least %d characters that they must send%s"
               .formatted(
@@ -131,7 +131,7 @@ final class ServeCommand extends Verb {
                   certificate != null || noTls
                       ? ""
                       : ", and give --certificate and --key, or decline TLS by --no-tls"));
-      Usage.require(
+      Require.that(
           certificate != null || noTls,
           "other machines can reach %s: give --certificate and --key, or decline TLS by --no-tls"
               .formatted(host));
@@ -144,7 +144,7 @@ final class ServeCommand extends Verb {
     List<X509Certificate> chain = PemFiles.certificates(certificateFile);
     PublicKey certified = chain.get(0).getPublicKey();
     PrivateKey secret = PemFiles.privateKey(keyFile, certified.getAlgorithm());
-    Usage.require(
+    Require.that(
         TlsMaterial.belongTogether(secret, certified),
         keyFile + " is not the key of " + certificateFile + ": check --key");
     return TlsContexts.forBrowsers(chain, secret, false);

@@ -2,7 +2,6 @@ package io.tributary.cli.simulate;
 
 import io.tributary.cli.Main;
 import io.tributary.cli.OutputFormat;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.model.ModelPath;
@@ -15,6 +14,7 @@ import io.tributary.client.data.internal.files.FileFormats;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.simulation.run.RunOutcome;
 import io.tributary.simulation.run.Scenario;
@@ -287,15 +287,15 @@ public final class SimulateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    Usage.require((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
+    Require.that((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
     if (parent != null) {
       ParentWatch.stopWith(parent);
     }
     if (study != null) {
-      Usage.require(
+      Require.that(
           out == null && scenario().cluster().isEmpty(),
           "--next-of works without --out and without a cluster");
-      Usage.require(Files.isDirectory(study), "--next-of " + study + " is no folder");
+      Require.that(Files.isDirectory(study), "--next-of " + study + " is no folder");
       advise("Run the same command again to resume the unfinished runs.");
       return study();
     }
@@ -331,7 +331,7 @@ public final class SimulateCommand extends Verb {
       @Option(names = "--force", description = "Replace the files of --plot.") boolean force,
       @Mixin TableOptions written)
       throws IOException {
-    Usage.require(job != null, "--job is missing: name the job's file");
+    Require.that(job != null, "--job is missing: name the job's file");
     tables = written;
     ScenarioRun.Shares shares =
         new ScenarioRun(dealing(), job, new RunPrinter(out(), err())).deal();
@@ -363,7 +363,7 @@ public final class SimulateCommand extends Verb {
     SimulateCommand command = of(own);
     List<List<String>> agreed = command.options();
     for (List<String> option : command.and(more).needingConsent()) {
-      Usage.require(
+      Require.that(
           agreed.contains(option),
           "%s states %s, but a file may state only %s, and no query. %s"
               .formatted(file, String.join(" ", option), String.join(", ", FOR_FILES), advice));
@@ -408,7 +408,7 @@ public final class SimulateCommand extends Verb {
           Main.explaining(new CommandLine(this))
               .setExpandAtFiles(false)
               .parseArgs(words.toArray(String[]::new));
-      Usage.require(
+      Require.that(
           !parsed.hasSubcommand(), "partition is a command and no option: write --partition");
     } catch (CommandLine.ParameterException e) {
       throw UserErrorException.usage(

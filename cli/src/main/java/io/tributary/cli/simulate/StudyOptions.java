@@ -2,9 +2,9 @@ package io.tributary.cli.simulate;
 
 import static java.util.stream.Collectors.joining;
 
-import io.tributary.cli.Usage;
 import io.tributary.cli.progress.CtrlC;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.study.Study;
 import io.tributary.simulation.study.Trials;
 import io.tributary.training.jobs.JobChanges;
@@ -70,7 +70,7 @@ public final class StudyOptions {
                     each.set(),
                     SimulateCommand.of(each.options()).scenario().spelling(each.options())))
             .toList();
-    Usage.require(
+    Require.that(
         (workers == null && !planOnly) || parsed.get(0).scenario().cluster().isEmpty(),
         "a cluster's cores are its workers: leave out --workers and --plan-only");
     requireRoom(job, option, settings);

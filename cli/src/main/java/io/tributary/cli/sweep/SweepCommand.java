@@ -1,7 +1,6 @@
 package io.tributary.cli.sweep;
 
 import io.tributary.cli.Output;
-import io.tributary.cli.Usage;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.job.RunEnding;
@@ -13,6 +12,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.usage.Require;
 import io.tributary.simulation.run.Scenario;
 import io.tributary.simulation.study.Score;
 import io.tributary.simulation.study.Study;
@@ -125,7 +125,7 @@ final class SweepCommand extends Verb {
             .distinct()
             .filter(each -> ranked.stream().anyMatch(trials -> trials.has(each)))
             .toList();
-    Usage.require(
+    Require.that(
         ranked.isEmpty() || shown.contains(score),
         "--by is %s but these runs have no such score: take one of %s. The runs are kept"
             .formatted(score, shown));
@@ -210,24 +210,23 @@ final class SweepCommand extends Verb {
       common.add("--trainer");
       common.addAll(trainer);
     }
-    Usage.require(
+    Require.that(
         others.stream().noneMatch(word -> word.startsWith("--next-of")),
         "a sweep makes its own folder of jobs: name it by --out, and leave out --next-of");
     List<Setting> settings = List.of(new Setting(varied.isEmpty() ? name : "", Map.of(), common));
     Set<String> keys = new HashSet<>();
     for (String each : varied) {
       String[] parts = each.split("=", 2);
-      Usage.require(
+      Require.that(
           parts.length == 2,
           "--vary is " + each + " but must be like local.learning-rate=0.01,0.03,0.1");
       String key = parts[0];
-      Usage.require(
-          !key.equals("seed"), "--vary seed: say --seeds N, and --seed for the first one");
-      Usage.require(keys.add(key), "--vary has " + key + " twice: list its values once");
+      Require.that(!key.equals("seed"), "--vary seed: say --seeds N, and --seed for the first one");
+      Require.that(keys.add(key), "--vary has " + key + " twice: list its values once");
       List<String> values = values(key, parts[1]);
       Study.requireFew((long) settings.size() * values.size());
       boolean isOption = !key.equals("rounds") && SimulateCommand.hasOption("--" + key);
-      Usage.require(
+      Require.that(
           !isOption
               || !Set.of("job", "out", "workers", "next-of", "cluster", "trainer").contains(key),
           "--vary " + key + ": that is the same for all runs of a sweep");
@@ -248,7 +247,7 @@ final class SweepCommand extends Verb {
     }
     for (Map.Entry<String, String> same :
         Map.of("rounds", "rounds", "round.cohort", "cohort", "round.quorum", "quorum").entrySet()) {
-      Usage.require(
+      Require.that(
           !keys.contains(same.getKey())
               || others.stream().noneMatch(word -> word.matches("--" + same.getValue() + "(=.*)?")),
           "--%s would undo --vary %s: leave one of them out"
@@ -265,7 +264,7 @@ final class SweepCommand extends Verb {
       depth += c == '{' || c == '[' ? 1 : c == '}' || c == ']' ? -1 : 0;
       if (c == ',' && (depth == 0 || at == list.length())) {
         String value = list.substring(from, at).strip();
-        Usage.require(
+        Require.that(
             !value.isEmpty() && !values.contains(value),
             "--vary %s=%s has an empty value, or one twice: list each once".formatted(key, list));
         values.add(value);

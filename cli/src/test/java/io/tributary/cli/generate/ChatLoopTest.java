@@ -3,8 +3,8 @@ package io.tributary.cli.generate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.cli.Usage;
 import io.tributary.common.model.Stack;
+import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.Message;
@@ -32,7 +32,7 @@ class ChatLoopTest {
         terminal,
         chat,
         message -> {
-          Usage.require(!message.equals("bad"), "too long");
+          Require.that(!message.equals("bad"), "too long");
           seen.add(message + chat.with(message).stream().filter(Message::learned).count());
           return Message.of(Message.Role.ASSISTANT, "ok");
         });
