@@ -3,8 +3,8 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.io.StringReader;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.JobView;
+import io.tributary.coordinator.results.JobView;
+import io.tributary.coordinator.views.JobReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

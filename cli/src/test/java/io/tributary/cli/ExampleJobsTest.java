@@ -3,12 +3,12 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelPresets;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.UnresolvedJob;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

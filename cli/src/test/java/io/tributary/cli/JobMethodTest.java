@@ -2,11 +2,11 @@ package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.base.ExplainedYaml;
-import io.tributary.common.base.JobMethod;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.ExplainedYaml;
+import io.tributary.common.stated.JobMethod;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Path;

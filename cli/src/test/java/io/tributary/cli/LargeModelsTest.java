@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.common.base.StatedJob;
+import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.StatedJob;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.PrintWriter;

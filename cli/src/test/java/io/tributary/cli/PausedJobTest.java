@@ -38,7 +38,7 @@ class PausedJobTest {
           first.jobs().submit(job).thenCompose(view -> first.jobs().pause("held")).join();
     }
     Logger logger =
-        (Logger) LoggerFactory.getLogger("io.tributary.coordinator.internal.scheduling.ServedJobs");
+        (Logger) LoggerFactory.getLogger("io.tributary.coordinator.scheduling.ServedJobs");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

@@ -3,8 +3,8 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.coordinator.JobReader;
 import io.tributary.coordinator.store.StoredPlans;
+import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Files;

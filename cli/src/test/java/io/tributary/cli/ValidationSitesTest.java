@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.JobStudy;
+import io.tributary.common.job.JobStudy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -20,7 +20,7 @@ import io.tributary.client.internal.task.TaskAdmission;
 import io.tributary.client.internal.terms.SiteDatasets;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;

@@ -20,6 +20,7 @@ import io.tributary.common.wire.Route;
 import io.tributary.common.wire.TrustedProxies;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.coordinator.job.Pace;
+import io.tributary.coordinator.scheduling.CoordinatorCore;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

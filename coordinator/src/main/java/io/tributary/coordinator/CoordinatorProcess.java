@@ -1,14 +1,14 @@
 package io.tributary.coordinator;
 
-import io.tributary.common.base.ReadJobs;
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.ReadJobs;
+import io.tributary.common.stated.Submission;
 import io.tributary.common.time.Durations;
-import io.tributary.coordinator.internal.scheduling.FatalErrors;
-import io.tributary.coordinator.internal.scheduling.Membership;
-import io.tributary.coordinator.internal.scheduling.ServedJobs;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.scheduling.FatalErrors;
+import io.tributary.coordinator.scheduling.Membership;
+import io.tributary.coordinator.scheduling.ServedJobs;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -38,8 +38,8 @@ public final class CoordinatorProcess {
    *     ended; none: the process serves until it is told to stop
    * @param started is given the running server, for a first line of output
    * @return how the job ended; nothing without one
-   * @throws UserErrorException as {@link CoordinatorServer#start} and {@link Jobs#submitOrGoOn} do,
-   *     and when no job can go on
+   * @throws UserErrorException as {@link CoordinatorServer#start} and {@link
+   *     io.tributary.coordinator.scheduling.Jobs#submitOrGoOn} do, and when no job can go on
    */
   public static Optional<JobSummary> run(
       CoordinatorConfig config,

@@ -1,6 +1,7 @@
 package io.tributary.coordinator;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.results.JobView;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.List;

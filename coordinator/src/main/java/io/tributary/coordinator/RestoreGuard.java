@@ -17,7 +17,6 @@ import io.tributary.common.wire.Caller;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Evidence;
 import io.tributary.common.wire.v1.SignedStatement;
-import io.tributary.coordinator.internal.backup.Successors;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;

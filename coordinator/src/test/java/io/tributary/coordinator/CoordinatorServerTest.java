@@ -24,6 +24,8 @@ import io.tributary.common.wire.v1.TaskOffer;
 import io.tributary.common.wire.v1.UploadStatus;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.results.JobView;
+import io.tributary.coordinator.sites.SiteView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

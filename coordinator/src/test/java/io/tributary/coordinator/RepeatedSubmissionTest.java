@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.config.UserErrorException;
+import io.tributary.coordinator.results.JobView;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;

@@ -14,6 +14,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.coordinator.TlsFederation.LoyalSite;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.store.SpoolEncryption;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -8,7 +8,7 @@ import io.tributary.common.scores.RightAnswers;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.FineTuningEngine;
-import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
+import io.tributary.training.pretrained.checkpoint.ConstrainedTags;
 import io.tributary.training.torch.TorchEngine;
 import java.io.IOException;
 import java.util.BitSet;

@@ -1,12 +1,12 @@
 package io.tributary.training;
 
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.program.Exchanges;
 import io.tributary.training.engine.BatchImage;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.TextInput;

@@ -1,6 +1,5 @@
 package io.tributary.training;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.head.HeadRecord;
@@ -9,6 +8,7 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.privacy.NoisySum;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.backend.GpuFullException;
 import io.tributary.training.engine.BatchImage;

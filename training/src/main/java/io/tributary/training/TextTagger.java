@@ -7,7 +7,7 @@ import io.tributary.common.tags.TagSet;
 import io.tributary.training.examples.TaggedText;
 import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextWords;
-import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
+import io.tributary.training.pretrained.checkpoint.ConstrainedTags;
 import io.tributary.training.tokens.TextTokenizer;
 import java.util.ArrayList;
 import java.util.Collections;

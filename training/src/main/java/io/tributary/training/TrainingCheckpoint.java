@@ -1,7 +1,7 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.exchange.SolverState;
+import io.tributary.common.program.SolverState;
 import io.tributary.common.spill.LoopCheckpoint;
 import io.tributary.common.store.FloatFile;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.tributary.training;
 
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.program.Exchanges;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;

@@ -3,7 +3,7 @@ package io.tributary.cli.coordinator;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.coordinator.internal.backup.CoordinatorBackup;
+import io.tributary.coordinator.backup.CoordinatorBackup;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -2,10 +2,10 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.Measure;
-import io.tributary.coordinator.internal.results.Round;
-import io.tributary.coordinator.internal.results.RoundsTable;
+import io.tributary.common.measures.Measure;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.results.Round;
+import io.tributary.coordinator.results.RoundsTable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.tributary.cli.job;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import io.tributary.common.base.Submission;
+import io.tributary.common.stated.Submission;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.AdminClient;
-import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.planning.PlanView;
 import org.jspecify.annotations.NullMarked;
 
 /** Gets a job's plan from a coordinator. */

@@ -5,8 +5,8 @@ import io.tributary.client.data.ConversationReport;
 import io.tributary.client.data.SiteTexts;
 import io.tributary.client.data.TextCorpus;
 import io.tributary.client.data.TextDatasets;
-import io.tributary.common.base.FineTuningDefaults;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.FineTuningDefaults;
 import io.tributary.common.usage.Require;
 import java.nio.file.Path;
 

@@ -1,15 +1,15 @@
 package io.tributary.cli.job;
 
 import io.tributary.certs.SiteRegister;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
 import io.tributary.common.tls.PeerIdentity;
 import io.tributary.coordinator.CoordinatorConfig;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.internal.views.BegunJobs;
 import io.tributary.coordinator.store.ImportedModels;
+import io.tributary.coordinator.views.BegunJobs;
+import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;

@@ -1,10 +1,10 @@
 package io.tributary.cli.job;
 
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.common.stated.Submission;
 import io.tributary.coordinator.job.DataCoverage;
+import io.tributary.coordinator.planning.PlanView;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.tributary.cli.job;
 
 import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
-import io.tributary.coordinator.JobDeletion;
-import io.tributary.coordinator.internal.housekeeping.JobEraser;
+import io.tributary.coordinator.deletion.JobDeletion;
+import io.tributary.coordinator.deletion.JobEraser;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Locale;

@@ -1,10 +1,10 @@
 package io.tributary.cli.job;
 
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.coordinator.internal.planning.Plan;
-import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.common.stated.Submission;
 import io.tributary.coordinator.job.BestRound;
+import io.tributary.coordinator.planning.Plan;
+import io.tributary.coordinator.planning.PlanView;
 import io.tributary.coordinator.round.Attendance;
 import java.io.BufferedReader;
 import java.io.IOException;

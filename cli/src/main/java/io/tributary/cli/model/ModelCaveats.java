@@ -5,7 +5,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.TrainingJob;
-import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.JobClasses;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

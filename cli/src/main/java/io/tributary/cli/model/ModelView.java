@@ -2,7 +2,6 @@ package io.tributary.cli.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.algorithm.UpdateRules;
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
@@ -13,6 +12,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;

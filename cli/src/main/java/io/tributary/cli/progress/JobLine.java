@@ -2,12 +2,12 @@ package io.tributary.cli.progress;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.time.Durations;
 import io.tributary.coordinator.AdminClient;
-import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.scheduling.CoordinatorCore;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;

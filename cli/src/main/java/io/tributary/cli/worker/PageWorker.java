@@ -1,11 +1,11 @@
 package io.tributary.cli.worker;
 
 import io.tributary.cli.Distribution;
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.stated.Submission;
 import io.tributary.common.store.Json;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.common.system.NativeFailure;

@@ -3,10 +3,10 @@ package io.tributary.cli.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.JobDetails;
-import io.tributary.coordinator.JobView;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.results.JobDetails;
+import io.tributary.coordinator.results.JobView;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;

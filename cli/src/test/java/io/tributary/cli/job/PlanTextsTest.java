@@ -3,9 +3,9 @@ package io.tributary.cli.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.common.base.Submission;
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.common.stated.Submission;
+import io.tributary.coordinator.planning.PlanView;
 import java.io.BufferedReader;
 import java.io.CharArrayReader;
 import java.io.PrintWriter;

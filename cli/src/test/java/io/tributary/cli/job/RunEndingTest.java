@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.internal.results.RunResult;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.results.RunResult;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;

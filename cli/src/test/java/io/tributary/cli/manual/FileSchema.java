@@ -107,7 +107,7 @@ enum FileSchema {
   /** They are gone once {@code model.from} is resolved, so a job's record lacks them. */
   private static void addKeysOfFineTuning(ObjectNode job) throws ClassNotFoundException {
     for (String reader : List.of("TaskKeys", "ImageKeys")) {
-      Class<?> stated = Class.forName("io.tributary.common.base." + reader + "$Stated");
+      Class<?> stated = Class.forName("io.tributary.common.stated." + reader + "$Stated");
       properties(RecordSchema.of(stated), "data")
           .properties()
           .forEach(key -> properties(job, "data").putIfAbsent(key.getKey(), key.getValue()));

@@ -2,8 +2,8 @@ package io.tributary.cli.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.coordinator.CoordinatorCore;
 import io.tributary.coordinator.job.JobStatus;
+import io.tributary.coordinator.scheduling.CoordinatorCore;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

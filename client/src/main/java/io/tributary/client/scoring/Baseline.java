@@ -2,14 +2,14 @@ package io.tributary.client.scoring;
 
 import io.tributary.client.train.internal.data.ScoringSet;
 import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.JointSteps;
+import io.tributary.common.stated.FirstWeights;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingDivergedException;

@@ -2,7 +2,6 @@ package io.tributary.common.config;
 
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.common.config.internal.ForeignKeys;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;

@@ -1,6 +1,6 @@
 package io.tributary.common.head;
 
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,6 +1,6 @@
 package io.tributary.common.history;
 
-import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.JobClasses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

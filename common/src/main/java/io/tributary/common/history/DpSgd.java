@@ -2,13 +2,13 @@ package io.tributary.common.history;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.Checks;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.JobNoise;
+import io.tributary.common.job.DraftedSettings;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
-import io.tributary.common.job.internal.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
+import io.tributary.common.program.Exchanges;
+import io.tributary.common.program.JobNoise;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.tributary.common.history;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.tributary.common.job.internal.DraftedSettings;
+import io.tributary.common.job.DraftedSettings;
 import io.tributary.common.privacy.Accountant;
 import java.math.BigDecimal;
 import java.math.RoundingMode;

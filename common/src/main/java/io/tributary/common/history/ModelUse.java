@@ -1,7 +1,7 @@
 package io.tributary.common.history;
 
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.internal.Measure;
+import io.tributary.common.measures.Measure;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;

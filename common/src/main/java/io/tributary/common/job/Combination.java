@@ -11,7 +11,6 @@ import io.tributary.common.algorithm.UnweightedMean;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.job.internal.keys.HeadObstacles;
 import io.tributary.common.model.TuningRules;
 import java.util.Objects;
 

@@ -2,8 +2,6 @@ package io.tributary.common.job;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.ReadAs;
-import io.tributary.common.job.internal.keys.JobKeys;
-import io.tributary.common.job.internal.keys.TableDefaults;
 import org.jspecify.annotations.NullMarked;
 
 /** Fills in the keys of a job that follow from its other keys. */

@@ -3,7 +3,6 @@ package io.tributary.common.job;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.job.internal.keys.JobKeys;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.NullMarked;
 

@@ -1,7 +1,6 @@
 package io.tributary.common.model;
 
 import io.tributary.common.config.Checks;
-import io.tributary.common.model.internal.vision.Patches;
 import io.tributary.common.tensor.Layout;
 import java.util.regex.Pattern;
 

@@ -1,6 +1,5 @@
 package io.tributary.common.model;
 
-import io.tributary.common.model.internal.vision.Patches;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;
 import java.util.ArrayList;

@@ -7,7 +7,6 @@ import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.ModelDirectory;

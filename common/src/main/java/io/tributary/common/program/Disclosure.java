@@ -2,7 +2,7 @@ package io.tributary.common.program;
 
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.internal.keys.SiteValues;
+import io.tributary.common.job.SiteValues;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;

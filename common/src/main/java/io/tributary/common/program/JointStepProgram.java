@@ -1,8 +1,6 @@
 package io.tributary.common.program;
 
 import io.tributary.common.algorithm.MaskFormat;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.SummedValues;

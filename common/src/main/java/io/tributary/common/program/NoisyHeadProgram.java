@@ -1,10 +1,5 @@
 package io.tributary.common.program;
 
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.NoisySchedule;
-import io.tributary.common.exchange.SolverState;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSolver;

@@ -2,10 +2,6 @@ package io.tributary.common.program;
 
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.PooledState;
-import io.tributary.common.exchange.Stage;
-import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;

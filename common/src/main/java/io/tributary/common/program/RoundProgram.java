@@ -1,9 +1,6 @@
 package io.tributary.common.program;
 
 import io.tributary.common.algorithm.ServerStep;
-import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.Stage;
-import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;

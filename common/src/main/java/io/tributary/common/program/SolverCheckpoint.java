@@ -1,7 +1,5 @@
 package io.tributary.common.program;
 
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.SolverState;
 import io.tributary.common.head.Coefficients;
 import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobSpec;

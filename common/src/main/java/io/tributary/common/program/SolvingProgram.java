@@ -2,9 +2,6 @@ package io.tributary.common.program;
 
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.analysis.SumFormat;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.head.HeadSolver;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.head.HeadUpload;

@@ -1,6 +1,5 @@
 package io.tributary.common.program;
 
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.SummedValues;
 import java.io.IOException;

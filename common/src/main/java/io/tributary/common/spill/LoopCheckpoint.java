@@ -1,6 +1,6 @@
 package io.tributary.common.spill;
 
-import io.tributary.common.exchange.SolverState;
+import io.tributary.common.program.SolverState;
 import io.tributary.common.random.CounterRandom;
 import java.io.IOException;
 import java.io.UncheckedIOException;

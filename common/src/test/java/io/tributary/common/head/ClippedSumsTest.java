@@ -2,7 +2,7 @@ package io.tributary.common.head;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import io.tributary.common.privacy.SecretStream;
 import java.util.Arrays;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.tributary.common.head;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import io.tributary.common.privacy.SecretStream;
 import java.util.List;
 import java.util.Map;

@@ -3,12 +3,11 @@ package io.tributary.common.job;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
-import io.tributary.common.base.UnresolvedJob;
-import io.tributary.common.job.internal.JobYaml;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
+import io.tributary.common.stated.UnresolvedJob;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.algorithm.AggregationRules;
-import io.tributary.common.base.StatedJob;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.stated.StatedJob;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 

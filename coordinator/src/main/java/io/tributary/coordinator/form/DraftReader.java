@@ -1,6 +1,5 @@
 package io.tributary.coordinator.form;
 
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
@@ -13,6 +12,7 @@ import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.stated.UnresolvedJob;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;

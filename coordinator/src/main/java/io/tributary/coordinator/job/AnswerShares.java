@@ -2,7 +2,7 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.Measured;
+import io.tributary.common.measures.Measured;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;

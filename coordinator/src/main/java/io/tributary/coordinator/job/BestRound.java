@@ -1,14 +1,14 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.exchange.Exchanges;
-import io.tributary.common.exchange.HeadState;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
+import io.tributary.common.program.Exchanges;
+import io.tributary.common.program.HeadState;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
+import io.tributary.common.stated.BalancedRounds;
 import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.base.FittedRounds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Trait;
+import io.tributary.common.stated.FittedRounds;
 import io.tributary.common.time.Durations;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.Stage;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
+import io.tributary.common.program.Stage;
 import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.ModelRow;

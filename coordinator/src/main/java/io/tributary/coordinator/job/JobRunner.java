@@ -2,10 +2,10 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.RoundRules;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Stage;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashPoint;

@@ -2,7 +2,7 @@ package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 
 /**
  * How a job ended: what the coordinator process prints last.

@@ -1,9 +1,9 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.HeadState;
-import io.tributary.common.exchange.SummedScores;
+import io.tributary.common.program.HeadState;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.SummedScores;
 import io.tributary.common.wire.Manifest;
 import java.nio.file.Path;
 import java.util.BitSet;

@@ -3,9 +3,9 @@ package io.tributary.coordinator.job;
 import static java.util.function.Predicate.not;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivateScore;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.Measure;
-import io.tributary.common.job.internal.PrivateScore;
+import io.tributary.common.measures.Measure;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.RoundProgram;

@@ -1,13 +1,13 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.algorithm.Algorithm;
-import io.tributary.common.base.FittedRounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.stated.FittedRounds;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.JobRow;

@@ -2,9 +2,9 @@ package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.program.SummedScores;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;

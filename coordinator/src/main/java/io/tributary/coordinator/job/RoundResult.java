@@ -1,6 +1,6 @@
 package io.tributary.coordinator.job;
 
-import io.tributary.common.exchange.HeadState;
+import io.tributary.common.program.HeadState;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.ledger.AttemptRow;
 import io.tributary.coordinator.ledger.Ledger;

@@ -2,10 +2,10 @@ package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.JobClasses;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.v1.EvaluationReport;

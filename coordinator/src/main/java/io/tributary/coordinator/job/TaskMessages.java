@@ -1,8 +1,8 @@
 package io.tributary.coordinator.job;
 
 import com.google.protobuf.ByteString;
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Stage;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ChunkSet;

@@ -2,8 +2,8 @@ package io.tributary.coordinator.ledger;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.JobStudy;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.JobStudy;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.wire.Digest;
 import java.time.Instant;
 

@@ -1,6 +1,6 @@
 package io.tributary.coordinator.ledger;
 
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import java.util.Set;
 
 /** Where a job stands in the coordinator's life. */

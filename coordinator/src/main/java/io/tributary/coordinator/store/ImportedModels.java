@@ -1,7 +1,5 @@
 package io.tributary.coordinator.store;
 
-import io.tributary.common.base.CachedStarts;
-import io.tributary.common.base.FirstWeights;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
@@ -16,6 +14,8 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.stated.CachedStarts;
+import io.tributary.common.stated.FirstWeights;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.tributary.coordinator.workbench;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;

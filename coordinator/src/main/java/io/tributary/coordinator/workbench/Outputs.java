@@ -3,7 +3,7 @@ package io.tributary.coordinator.workbench;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;

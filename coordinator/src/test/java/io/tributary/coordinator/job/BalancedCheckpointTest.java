@@ -2,12 +2,12 @@ package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.scores.RightAnswers;
+import io.tributary.common.stated.UnresolvedJob;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,8 +3,8 @@ package io.tributary.coordinator.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.store.Json;
-import io.tributary.coordinator.JobDetails;
-import io.tributary.coordinator.internal.views.JobViews;
+import io.tributary.coordinator.results.JobDetails;
+import io.tributary.coordinator.views.JobViews;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

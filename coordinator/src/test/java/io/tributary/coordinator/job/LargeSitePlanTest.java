@@ -2,14 +2,14 @@ package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.base.FittedRounds;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.TunedDefaults;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.BalancedRounds;
+import io.tributary.common.stated.FittedRounds;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.TunedDefaults;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.common.time.Durations;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

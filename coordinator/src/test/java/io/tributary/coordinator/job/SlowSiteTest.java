@@ -2,11 +2,11 @@ package io.tributary.coordinator.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Stage;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;

@@ -11,7 +11,7 @@ import io.tributary.common.access.Role;
 import io.tributary.common.access.Visitor;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Routes;
 import io.tributary.common.store.Json;

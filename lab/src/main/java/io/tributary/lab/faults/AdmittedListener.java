@@ -8,7 +8,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireListener;
 import io.tributary.common.wire.v1.Envelope;
-import io.tributary.coordinator.CoordinatorCore;
+import io.tributary.coordinator.scheduling.CoordinatorCore;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;

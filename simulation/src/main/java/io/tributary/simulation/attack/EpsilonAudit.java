@@ -2,12 +2,12 @@ package io.tributary.simulation.attack;
 
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.program.JointSteps;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.tensor.Initializer;
 import io.tributary.common.tensor.Layout;

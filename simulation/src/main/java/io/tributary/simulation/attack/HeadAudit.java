@@ -1,8 +1,6 @@
 package io.tributary.simulation.attack;
 
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.exchange.JobNoise;
-import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.head.HeadRecord;
 import io.tributary.common.head.HeadShape;
@@ -11,6 +9,8 @@ import io.tributary.common.head.Standardization;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.program.JobNoise;
+import io.tributary.common.program.NoisySchedule;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;

@@ -1,8 +1,6 @@
 package io.tributary.simulation.attack;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.JobNoise;
-import io.tributary.common.exchange.NoisySchedule;
 import io.tributary.common.head.ClippedSums;
 import io.tributary.common.head.HeadRecord;
 import io.tributary.common.head.HeadShape;
@@ -12,7 +10,9 @@ import io.tributary.common.head.NoisyUpload;
 import io.tributary.common.head.Standardization;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.privacy.SecretStream;
+import io.tributary.common.program.JobNoise;
 import io.tributary.common.program.NoisyHeadProgram;
+import io.tributary.common.program.NoisySchedule;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntToDoubleFunction;

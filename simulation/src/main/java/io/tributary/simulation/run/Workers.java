@@ -5,7 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import io.tributary.training.torch.LocalTorch;
 import java.nio.file.Path;
 import java.util.Optional;

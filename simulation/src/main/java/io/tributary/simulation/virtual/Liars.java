@@ -4,9 +4,9 @@ import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.SumsRefusedException;
-import io.tributary.common.exchange.Exchanges;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Exchanges;
 
 /**
  * Sites that lie: they train like the others, and send their update times a factor. With a negative

@@ -3,7 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.job.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.coordinator.round.Attendance;

@@ -8,7 +8,7 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
-import io.tributary.coordinator.JobReader;
+import io.tributary.coordinator.views.JobReader;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;

@@ -1,12 +1,12 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ValidationJob;
+import io.tributary.common.job.ValidationJob;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
-import io.tributary.coordinator.JobDetails;
-import io.tributary.coordinator.JobReader;
-import io.tributary.coordinator.internal.views.ExternalValidation;
+import io.tributary.coordinator.results.JobDetails;
+import io.tributary.coordinator.views.ExternalValidation;
+import io.tributary.coordinator.views.JobReader;
 import java.io.IOException;
 import java.util.SortedMap;
 

@@ -2,7 +2,7 @@ package io.tributary.simulation.virtual;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 

@@ -2,16 +2,16 @@ package io.tributary.simulation.virtual;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.common.base.BalancedRounds;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
-import io.tributary.common.job.internal.ValidationJob;
-import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.ValidationJob;
+import io.tributary.common.stated.BalancedRounds;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
 import io.tributary.common.usage.Require;
 import java.util.Locale;
 

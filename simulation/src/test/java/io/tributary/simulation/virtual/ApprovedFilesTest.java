@@ -6,7 +6,7 @@ import io.tributary.client.Approvals;
 import io.tributary.client.SitePolicy;
 import io.tributary.client.internal.consent.JobDifferences;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.policy.FileDigests;
+import io.tributary.common.stated.FileDigests;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.util.List;

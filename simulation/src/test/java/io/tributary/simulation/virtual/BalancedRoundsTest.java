@@ -3,11 +3,11 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.SitePolicy;
-import io.tributary.common.base.StatedJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.policy.FileDigests;
+import io.tributary.common.stated.FileDigests;
+import io.tributary.common.stated.StatedJob;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.jobs.JobFiles;

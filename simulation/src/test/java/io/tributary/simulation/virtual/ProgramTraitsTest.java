@@ -2,9 +2,9 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.exchange.Stage;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Stage;
 import io.tributary.common.program.Trait;
 import java.io.IOException;
 import java.nio.file.Path;

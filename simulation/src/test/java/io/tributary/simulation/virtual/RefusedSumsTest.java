@@ -9,7 +9,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
-import io.tributary.coordinator.internal.planning.PlanView;
+import io.tributary.coordinator.planning.PlanView;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

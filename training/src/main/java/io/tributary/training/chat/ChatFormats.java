@@ -1,7 +1,6 @@
 package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
@@ -11,6 +10,7 @@ import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.training.jinja.TemplateException;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.TextTokenizer;

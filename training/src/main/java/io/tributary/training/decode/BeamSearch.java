@@ -1,7 +1,6 @@
 package io.tributary.training.decode;
 
 import io.tributary.training.decode.TokenChoice.BeamSettings;
-import io.tributary.training.decode.internal.texts.GrowingText;
 import io.tributary.training.engine.DecodingEngine;
 import java.util.ArrayList;
 import java.util.Arrays;

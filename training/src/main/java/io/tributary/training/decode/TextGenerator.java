@@ -4,8 +4,6 @@ import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.training.decode.TokenChoice.BeamSettings;
-import io.tributary.training.decode.internal.texts.Continuation;
-import io.tributary.training.decode.internal.texts.DecodingLoop;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;

@@ -1,8 +1,8 @@
 package io.tributary.training.engine;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.stated.TextWindows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

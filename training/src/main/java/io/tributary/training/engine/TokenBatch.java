@@ -1,9 +1,9 @@
 package io.tributary.training.engine;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.tags.TagSet;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,8 +1,8 @@
 package io.tributary.training.examples;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.training.engine.TokenBatch;
 import java.util.List;
 import java.util.function.IntFunction;

@@ -1,8 +1,8 @@
 package io.tributary.training.examples;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.tokens.PairPart;
 import io.tributary.training.tokens.TextTokenizer;

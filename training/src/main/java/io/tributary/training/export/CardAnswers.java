@@ -1,11 +1,11 @@
 package io.tributary.training.export;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.store.Json;
 import io.tributary.common.tags.ThresholdCounts;
-import io.tributary.training.pretrained.internal.heads.ConstrainedTags;
+import io.tributary.training.pretrained.checkpoint.ConstrainedTags;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,6 @@ package io.tributary.training.export;
 
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
-import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.mapping.Placement;
 import io.tributary.training.mapping.TensorMapping;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.tributary.training.export;
 
-import io.tributary.training.export.internal.tensors.ExportTensor;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,7 +1,6 @@
 package io.tributary.training.export;
 
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.mapping.LlamaTensors;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.tributary.training.export;
 
-import io.tributary.training.export.internal.tensors.ExportTensor;
 import io.tributary.training.tokens.ByteVocabulary;
 import java.util.List;
 

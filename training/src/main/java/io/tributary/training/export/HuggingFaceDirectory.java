@@ -9,8 +9,6 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.export.ModelExport.Plan;
-import io.tributary.training.export.internal.tensors.ExportTensor;
-import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import io.tributary.training.mapping.BertTensors;
 import io.tributary.training.mapping.Gpt2Tensors;
 import io.tributary.training.mapping.LlamaTensors;

@@ -17,7 +17,7 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.store.Json;
-import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.formats.SourceFiles;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;

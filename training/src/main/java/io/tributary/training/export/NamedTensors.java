@@ -4,8 +4,6 @@ import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.usage.Require;
-import io.tributary.training.export.internal.tensors.ExportTensor;
-import io.tributary.training.export.internal.tensors.SafetensorsOutput;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

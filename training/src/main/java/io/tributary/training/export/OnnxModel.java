@@ -8,7 +8,7 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.TensorSpec;

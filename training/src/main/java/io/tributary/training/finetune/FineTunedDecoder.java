@@ -9,7 +9,7 @@ import io.tributary.training.backend.Sequence;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodedModel;
 import io.tributary.training.engine.DecodingEngine;
-import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.checkpoint.Checkpoint;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

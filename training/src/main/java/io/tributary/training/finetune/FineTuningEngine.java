@@ -1,8 +1,8 @@
 package io.tributary.training.finetune;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.GpuFullException;
@@ -17,7 +17,7 @@ import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.PooledWindows;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.engine.TokenBatch;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

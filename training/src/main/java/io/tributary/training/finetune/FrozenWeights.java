@@ -6,7 +6,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Weight;
-import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.checkpoint.Checkpoint;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.GpuFullException;
 import io.tributary.training.backend.nd4j.Nd4jBackend;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 

@@ -2,7 +2,7 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.HeadRules;
-import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.common.model.Patches;
 import io.tributary.training.backend.Normalization;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;

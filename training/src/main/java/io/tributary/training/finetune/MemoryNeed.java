@@ -1,18 +1,18 @@
 package io.tributary.training.finetune;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.model.VisionRules;
 import io.tributary.common.runtime.JavaOptions;
 import io.tributary.common.runtime.MemoryLimits;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.KeyValueCache;
 import io.tributary.training.backend.cpu.Processor;
 import io.tributary.training.engine.Precision;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;

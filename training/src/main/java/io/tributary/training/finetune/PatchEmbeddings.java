@@ -2,8 +2,8 @@ package io.tributary.training.finetune;
 
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.ModelTensors;
+import io.tributary.common.model.Patches;
 import io.tributary.common.model.VisionRules;
-import io.tributary.common.model.internal.vision.Patches;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Matmul;
 import io.tributary.training.backend.Sequence;

@@ -1,6 +1,6 @@
 package io.tributary.training.finetune;
 
-import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.common.model.Patches;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 

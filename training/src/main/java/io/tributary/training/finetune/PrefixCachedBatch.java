@@ -9,7 +9,7 @@ import io.tributary.training.backend.nd4j.Nd4jBackend;
 import io.tributary.training.engine.ContextWindows;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

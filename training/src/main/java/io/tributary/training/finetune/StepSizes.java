@@ -1,8 +1,8 @@
 package io.tributary.training.finetune;
 
-import io.tributary.common.base.TextWindows;
+import io.tributary.common.model.Patches;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.training.backend.AttentionOptions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.backend.nd4j.Nd4jBackend;

@@ -3,7 +3,7 @@ package io.tributary.training.finetune;
 import io.tributary.common.model.BaseVariant;
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
-import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.common.model.Patches;
 import io.tributary.training.backend.AttentionOps;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Tensor;

@@ -5,9 +5,9 @@ import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.Backend;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
-import io.tributary.training.pretrained.Checkpoint;
-import io.tributary.training.pretrained.Checkpoint.Form;
-import io.tributary.training.pretrained.Checkpoint.Part;
+import io.tributary.training.pretrained.checkpoint.Checkpoint;
+import io.tributary.training.pretrained.checkpoint.Checkpoint.Form;
+import io.tributary.training.pretrained.checkpoint.Checkpoint.Part;
 import java.util.List;
 
 /**

@@ -7,7 +7,7 @@ import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
 import io.tributary.training.engine.VocabularyEnds;
-import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.checkpoint.Checkpoint;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

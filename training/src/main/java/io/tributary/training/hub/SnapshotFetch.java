@@ -2,7 +2,7 @@ package io.tributary.training.hub;
 
 import io.tributary.common.model.BaseModel;
 import io.tributary.training.natives.PlatformSupport;
-import io.tributary.training.pretrained.internal.formats.WeightFormat;
+import io.tributary.training.pretrained.formats.WeightFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

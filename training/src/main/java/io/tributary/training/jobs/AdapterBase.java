@@ -1,12 +1,12 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -16,7 +16,7 @@ import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
-import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.formats.SourceFiles;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.Pretrained;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
@@ -10,12 +9,13 @@ import io.tributary.common.model.HeadRules.Pooling;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.stated.Pretrained;
 import io.tributary.common.store.ScratchDirectory;
-import io.tributary.training.export.internal.tensors.PooledExports;
+import io.tributary.training.export.PooledExports;
 import io.tributary.training.peft.AdapterMerge;
 import io.tributary.training.pretrained.BaseImport;
-import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
-import io.tributary.training.pretrained.internal.formats.SourceFiles;
+import io.tributary.training.pretrained.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.formats.SourceFiles;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.util.Comparator;

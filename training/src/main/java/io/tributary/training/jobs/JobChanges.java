@@ -1,19 +1,19 @@
 package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.base.EditedJobs;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
+import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.keys.JobKeys;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.stated.EditedJobs;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.training.pretrained.BaseImport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

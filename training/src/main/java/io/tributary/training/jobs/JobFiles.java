@@ -1,20 +1,20 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.ReadJobs;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.policy.FileDigests;
+import io.tributary.common.stated.FileDigests;
+import io.tributary.common.stated.ReadJobs;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.training.hub.Hub;
 import io.tributary.training.hub.Snapshot;
 import io.tributary.training.peft.AdapterConfig;
 import io.tributary.training.pretrained.BaseImport;
-import io.tributary.training.pretrained.internal.formats.LetterCase;
+import io.tributary.training.pretrained.formats.LetterCase;
 import io.tributary.training.torch.TorchImport;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,7 +1,5 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -10,12 +8,14 @@ import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.Pretrained;
+import io.tributary.common.stated.PyTorchDescription;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.pretrained.BaseImport;
 import io.tributary.training.pretrained.CheckpointImport;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import io.tributary.training.torch.TorchImport;
 import java.io.IOException;
 import java.nio.file.Path;

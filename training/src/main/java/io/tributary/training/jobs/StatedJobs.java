@@ -1,13 +1,13 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.StatedJob;
-import io.tributary.common.base.Submission;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.Pretrained;
+import io.tributary.common.stated.StatedJob;
+import io.tributary.common.stated.Submission;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.pretrained.BaseImport;
 import java.nio.charset.StandardCharsets;

@@ -1,13 +1,13 @@
 package io.tributary.training.jobs;
 
-import io.tributary.common.base.Pretrained;
-import io.tributary.common.base.UnresolvedJob;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.Pretrained;
+import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.training.pretrained.ChatFiles;
-import io.tributary.training.pretrained.internal.bases.UnlearnedTokens;
+import io.tributary.training.pretrained.UnlearnedTokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package io.tributary.training.mapping;
 
-import io.tributary.common.base.PyTorchDescription;
 import io.tributary.common.model.BlockTensors;
 import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.stated.PyTorchDescription;
 
 /**
  * Names and places of the tensors of Llama's kind in Hugging Face's files: linear layers are (out,

@@ -1,8 +1,8 @@
 package io.tributary.training.peft;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.training.pretrained.internal.formats.HuggingFaceConfig;
-import io.tributary.training.pretrained.internal.formats.WeightFormat;
+import io.tributary.training.pretrained.formats.HuggingFaceConfig;
+import io.tributary.training.pretrained.formats.WeightFormat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

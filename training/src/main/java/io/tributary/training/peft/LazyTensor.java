@@ -1,8 +1,8 @@
 package io.tributary.training.peft;
 
+import io.tributary.training.export.SafetensorsOutput;
 import io.tributary.training.export.WeightType;
-import io.tributary.training.export.internal.tensors.SafetensorsOutput;
-import io.tributary.training.pretrained.internal.formats.TensorFile;
+import io.tributary.training.pretrained.formats.TensorFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.tributary.training.pretrained;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.store.Json;
-import io.tributary.training.pretrained.internal.heads.StatedClasses;
+import io.tributary.training.pretrained.checkpoint.StatedClasses;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

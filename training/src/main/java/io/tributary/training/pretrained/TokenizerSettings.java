@@ -2,8 +2,8 @@ package io.tributary.training.pretrained;
 
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
-import io.tributary.training.pretrained.internal.formats.SourceFiles;
-import io.tributary.training.pretrained.internal.formats.StatedTokens;
+import io.tributary.training.pretrained.formats.SourceFiles;
+import io.tributary.training.pretrained.formats.StatedTokens;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.charset.StandardCharsets;

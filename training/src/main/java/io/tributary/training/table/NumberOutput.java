@@ -2,7 +2,7 @@ package io.tributary.training.table;
 
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.Label;
-import io.tributary.common.model.internal.table.LogLink;
+import io.tributary.common.model.table.LogLink;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

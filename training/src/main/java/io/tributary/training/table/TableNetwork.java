@@ -3,7 +3,7 @@ package io.tributary.training.table;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.internal.table.TableInputs;
+import io.tributary.common.model.table.TableInputs;
 import io.tributary.common.privacy.NoisySum;
 import io.tributary.training.samediff.NativeLayer;
 import java.util.ArrayList;

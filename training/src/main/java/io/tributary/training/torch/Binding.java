@@ -5,7 +5,7 @@ import io.tributary.common.model.ModelTensors;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
-import io.tributary.training.pretrained.Checkpoint;
+import io.tributary.training.pretrained.checkpoint.Checkpoint;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

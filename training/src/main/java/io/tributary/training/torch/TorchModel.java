@@ -1,12 +1,12 @@
 package io.tributary.training.torch;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.FrozenAdapters;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.Patches;
 import io.tributary.common.model.TransformerConfig;
-import io.tributary.common.model.internal.vision.Patches;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.tensor.Layout;
 import io.tributary.training.mapping.VisionTensors;
 import io.tributary.training.pretrained.BaseSource;

@@ -8,7 +8,6 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.Float16;
 import io.tributary.training.TinyModel;
-import io.tributary.training.export.internal.tensors.ExportTensor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

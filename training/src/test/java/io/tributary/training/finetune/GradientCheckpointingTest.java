@@ -16,7 +16,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.finetune.MemoryNeed.Engine;
 import io.tributary.training.pretrained.FamilyCheckpoints;
 import io.tributary.training.pretrained.TinyCheckpoints;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

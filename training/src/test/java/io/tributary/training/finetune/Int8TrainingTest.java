@@ -21,7 +21,7 @@ import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.kernels.Simd;
 import io.tributary.training.pretrained.TinyCheckpoints;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.tributary.training.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.common.base.TextWindows;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.HistoryFile;
@@ -16,6 +15,7 @@ import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.stated.TextWindows;
 import io.tributary.common.store.Json;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;

@@ -3,9 +3,9 @@ package io.tributary.training.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.common.base.PyTorchDescription;
-import io.tributary.common.base.StatedJob;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.stated.PyTorchDescription;
+import io.tributary.common.stated.StatedJob;
 import io.tributary.training.pretrained.FamilyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -13,6 +13,7 @@ import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.pretrained.checkpoint.ImportOptions;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.file.Path;

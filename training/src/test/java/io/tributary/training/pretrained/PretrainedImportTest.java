@@ -11,6 +11,7 @@ import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NormRules;
 import io.tributary.common.model.PositionRules;
 import io.tributary.common.tensor.TensorSpec;
+import io.tributary.training.pretrained.checkpoint.ImportOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.training.pretrained.checkpoint.ImportOptions;
 import io.tributary.training.tokens.TokenizerFiles;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.random.CounterRandom;
+import io.tributary.training.pretrained.checkpoint.ImportOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

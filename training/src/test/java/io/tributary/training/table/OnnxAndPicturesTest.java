@@ -8,7 +8,7 @@ import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtSession;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.model.internal.table.Pieces;
+import io.tributary.common.model.table.Pieces;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.export.ModelExport;

@@ -2,9 +2,9 @@ package io.tributary.client.internal.consent;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.JobStudy;
-import io.tributary.common.job.internal.keys.JobKeys;
+import io.tributary.common.job.JobStudy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.tributary.client.Approvals;
 import io.tributary.client.SitePolicy;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.job.internal.JobClasses;
+import io.tributary.common.job.JobClasses;
 import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

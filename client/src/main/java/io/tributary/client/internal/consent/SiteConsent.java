@@ -10,7 +10,7 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.internal.ShownState;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.wire.ClientMessages;

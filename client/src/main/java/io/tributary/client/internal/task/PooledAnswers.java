@@ -13,13 +13,13 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.internal.data.PooledRows;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.exchange.PooledState;
-import io.tributary.common.exchange.Stage;
-import io.tributary.common.exchange.SummedScores;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.PooledState;
 import io.tributary.common.program.PooledTableProgram;
+import io.tributary.common.program.Stage;
+import io.tributary.common.program.SummedScores;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 

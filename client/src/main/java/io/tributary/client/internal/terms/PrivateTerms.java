@@ -2,8 +2,8 @@ package io.tributary.client.internal.terms;
 
 import io.tributary.client.data.Records;
 import io.tributary.client.train.PrivateData;
-import io.tributary.common.exchange.JointSteps;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.JointSteps;
 import java.util.Locale;
 
 /** A private job, with this site's records and their split. */

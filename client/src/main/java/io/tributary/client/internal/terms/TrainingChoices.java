@@ -5,10 +5,10 @@ import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.SiteSteps;
-import io.tributary.common.base.TunedDefaults;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.stated.TunedDefaults;
 
 /** Applies a site's {@link SiteTraining} to a job and to the machine. */
 public final class TrainingChoices {

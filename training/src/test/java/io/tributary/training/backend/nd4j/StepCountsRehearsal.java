@@ -12,7 +12,7 @@ import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.finetune.KeptActivations;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobFiles;
-import io.tributary.training.pretrained.internal.formats.StoredTypes;
+import io.tributary.training.pretrained.formats.StoredTypes;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;

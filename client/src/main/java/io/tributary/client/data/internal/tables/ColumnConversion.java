@@ -3,7 +3,7 @@ package io.tributary.client.data.internal.tables;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.common.model.Feature;
-import io.tributary.common.model.internal.table.Pieces;
+import io.tributary.common.model.table.Pieces;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tributary.client.train.internal.data;
 
 import io.tributary.client.data.internal.tables.PersonCount;
 import io.tributary.common.model.Feature;
-import io.tributary.common.model.internal.table.Pieces;
+import io.tributary.common.model.table.Pieces;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,0 +1,2 @@
+/** Deletes the files of an ended job. */
+package io.tributary.coordinator.deletion;

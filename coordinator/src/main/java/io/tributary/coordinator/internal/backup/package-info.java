@@ -1,5 +1,0 @@
-/**
- * Writes a consistent copy of a coordinator, and goes on from one. A backup only reads the home,
- * from any process, so a running coordinator neither helps with it nor waits for it.
- */
-package io.tributary.coordinator.internal.backup;

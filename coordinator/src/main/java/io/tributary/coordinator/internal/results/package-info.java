@@ -1,8 +1,0 @@
-/**
- * A job's result as typed values, built from its stored records. The terminal, the pages, the
- * report, CSV, JSON and Python only format it. A new score is a constant of {@code Measure}.
- */
-@NullMarked
-package io.tributary.coordinator.internal.results;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/**
- * Which sites are connected, and what their versions can do. These classes also enrol and renew
- * sites, send them base models, and bound what is read from them. They know nothing of scheduling.
- */
-package io.tributary.coordinator.internal.sites;

@@ -1,0 +1,308 @@
+package io.tributary.coordinator.planning;
+
+import io.tributary.common.config.OneLine;
+import io.tributary.common.history.PlanNote;
+import io.tributary.common.job.JobKeys;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
+import io.tributary.common.job.SiteValues;
+import io.tributary.common.job.ValidationJob;
+import io.tributary.common.program.JointSteps;
+import io.tributary.common.program.Trait;
+import io.tributary.common.stated.BalancedRounds;
+import io.tributary.common.stated.FittedRounds;
+import io.tributary.common.stated.Submission;
+import io.tributary.common.stated.TrainedTable;
+import io.tributary.common.store.Json;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Plans a job for the coordinator, {@code job check}, the page and a simulation. It is a pure
+ * function: whoever gets a {@link Plan.Ask} adds the answers to the facts, and calls it again.
+ *
+ * <pre>
+ *   wait ─► values ─► small sites ─► rounds ─► cohort ─► exact sums
+ * </pre>
+ *
+ * <p>No site changes the method by its release or its limits. It is left out, and the plan says
+ * what would let it in.
+ */
+public final class Planner {
+  private final Facts facts;
+  private final boolean wantsValues;
+
+  /** Ends a pass at its first open question, so that the rules can be written as plain calls. */
+  private static final class Unanswered extends RuntimeException {
+    final transient Plan.Ask question;
+
+    Unanswered(Plan.Ask question) {
+      super(null, null, false, false);
+      this.question = question;
+    }
+  }
+
+  private Planner(Submission job, Facts facts) {
+    this.wantsValues = job.takesValues();
+    this.facts = facts;
+  }
+
+  public static Plan plan(Submission job, Facts facts) {
+    try {
+      return facts
+          .clocks()
+          .filter(
+              any -> mayChange(job) || (job.takesValues() && SiteValues.hasOpenCategory(job.job())))
+          .flatMap(clocks -> clocks.of(job, facts))
+          .orElseGet(() -> new Planner(job, facts).decide(job));
+    } catch (Unanswered e) {
+      return e.question;
+    }
+  }
+
+  /** Plans for sites that are all here, and answer at once. */
+  public static Plan.Decided planNow(
+      Facts.Purpose purpose,
+      Submission job,
+      List<Facts.Site> sites,
+      Function<JobSpec, Answers> ask) {
+    Facts facts = new Facts(purpose, sites, new HashMap<>(), Optional.empty());
+    Plan plan = plan(job, facts);
+    for (; plan instanceof Plan.Ask question; plan = plan(job, facts)) {
+      facts.answers().put(question, ask.apply(question.job()));
+    }
+    return (Plan.Decided) plan;
+  }
+
+  /** Whether its sites can change any of a job's keys. */
+  public static boolean mayChange(Submission job) {
+    return Trait.EXACT_TABLE_MODEL.holdsFor(job.job())
+        || job.takesAllSites()
+        || job.hasOpenRounds()
+        || job.hasOpenSteps()
+        || job.hasOpenRate();
+  }
+
+  /** Returns the job that would run if all connected sites accepted it. */
+  private JobSpec draft(Submission job) {
+    return cohort(job).draft(job.job());
+  }
+
+  private Plan.Decided decide(Submission submitted) {
+    PlanNotes notes = new PlanNotes();
+    Submission job = withSiteValues(submitted, notes);
+    PlanNotes withoutMasks = notes.copy();
+    Optional<Submission> pooled = SmallSites.pooled(job, draft(job), this::askDraft, notes);
+    Optional<Plan.Outline> unmasked =
+        pooled
+            .filter(any -> facts.purpose() == Facts.Purpose.START && !job.job().masksUpdates())
+            .map(any -> decide(submitted, job, withoutMasks, Optional.empty()))
+            .filter(Plan.Run.class::isInstance)
+            .map(Plan.Decided::outline);
+    return decide(submitted, pooled.orElse(job), notes, unmasked);
+  }
+
+  private Plan.Decided decide(
+      Submission submitted, Submission job, PlanNotes notes, Optional<Plan.Outline> unmasked) {
+    JobSpec wanted = draft(job);
+    JobSpec chosen = wanted;
+    if (Submission.hasDefaults(job.job())) {
+      Submission sized = sized(job);
+      wanted = cohort(sized).settle(sized.job(), this::ask);
+      chosen = allowed(sized);
+    }
+    // The notes need the answers to tell what sites merge, and for whom a table is trained.
+    boolean asks =
+        facts.purpose() != Facts.Purpose.START || Trait.EXACT_TABLE_MODEL.holdsFor(wanted);
+    Answers answers =
+        asks
+            ? ask(chosen)
+            : facts
+                .answers()
+                .getOrDefault(new Plan.Ask(chosen, Set.of(), wantsValues), Answers.NONE);
+    if (!chosen.equals(wanted)) {
+      notes.trained(wanted, chosen, ask(wanted), answers);
+    }
+    List<Facts.Site> away = awayFrom(chosen);
+    notes.attendance(answers, away);
+    if (chosen.method() == Method.BALANCED_ROUNDS && chosen.schedule().rareTokenPasses() == 1) {
+      notes.add(PlanNote.Kind.RARE_TOKENS, List.of(), List.of(), null);
+    }
+    notes.conversations(chosen, answers, facts.purpose() == Facts.Purpose.PREVIEW);
+    Plan.Outline outline =
+        new Plan.Outline(chosen, answers, away, notes.all(), List.of(), unmasked);
+    if (facts.purpose() == Facts.Purpose.PREVIEW) {
+      outline =
+          new Plan.Outline(
+              chosen,
+              answers,
+              away,
+              notes.all(),
+              new Alternatives(submitted, facts, this::decideEdited).to(outline),
+              unmasked);
+    }
+    int declining =
+        (int)
+            facts.sites().stream()
+                .filter(site -> !site.isAway())
+                .flatMap(site -> Stream.ofNullable(answers.bySite().get(site.name())))
+                .filter(answer -> !answer.willingness().mayAccept())
+                .count();
+    return facts.sites().size() - declining < chosen.round().quorum()
+        ? new Plan.Refuse(outline)
+        : new Plan.Run(outline);
+  }
+
+  private List<Facts.Site> awayFrom(JobSpec job) {
+    return facts.away().stream().map(site -> site.awayFrom(job)).toList();
+  }
+
+  /** Adds the sites' common categories and classes, unless a site accepts only the job as it is. */
+  private Submission withSiteValues(Submission job, PlanNotes notes) {
+    Answers before = wantsValues ? askDraft(job) : Answers.NONE;
+    Map<String, List<String>> values = before.values();
+    if (values.isEmpty()) {
+      return job;
+    }
+    // Where categories would lose a site, the classes alone may still win one.
+    Map<String, List<String>> classes = new TreeMap<>(values);
+    classes.keySet().retainAll(Set.of(SiteValues.label(job.job())));
+    Submission grown =
+        Stream.of(values, classes)
+            .map(more -> job.with(SiteValues.added(job.job(), more)))
+            .filter(other -> losesNoSite(asItWillRun(job), asItWillRun(other)))
+            .findFirst()
+            .orElse(job);
+    Answers left = askDraft(grown);
+    Predicate<SiteAnswer> names = answer -> !answer.values().isEmpty();
+    List<String> added =
+        values.keySet().stream().filter(column -> !left.values().containsKey(column)).toList();
+    if (!added.isEmpty()) {
+      notes.add(PlanNote.Kind.VALUES_ADDED, before.saying(names), added, null);
+    }
+    if (!left.values().isEmpty()) {
+      notes.add(
+          PlanNote.Kind.VALUES_LACKING,
+          left.saying(names),
+          List.copyOf(left.values().keySet()),
+          OneLine.of(Json.of(left.values()), 2_000));
+    }
+    return grown;
+  }
+
+  /** Added values draw other validation rows, which can leave a site with too few cases. */
+  private Submission asItWillRun(Submission job) {
+    return SmallSites.pooled(job, draft(job), this::askDraft, new PlanNotes()).orElse(job);
+  }
+
+  private boolean losesNoSite(Submission job, Submission changed) {
+    return askDraft(job).holdFor(askDraft(changed))
+        && ask(allowed(job)).holdFor(ask(allowed(changed)));
+  }
+
+  /**
+   * Fits an open sample rate to all sites, or open rounds and a small site's steps to the largest.
+   */
+  private Submission sized(Submission job) {
+    if (job.hasOpenRate() && draft(job).method() == Method.JOINT_STEPS) {
+      return sizedIfAllowed(
+          job,
+          JointSteps.withRate(job.job(), JointSteps.rateFor(job.job(), askDraft(job).records())));
+    }
+    Submission fitted =
+        job.hasOpenRounds()
+            ? sizedIfAllowed(
+                job,
+                FittedRounds.of(
+                    job.stated().orElseThrow(), draft(job), askDraft(job).largestSite()))
+            : job;
+    JobSpec draft = draft(fitted);
+    return fitted.hasOpenSteps() && draft.method() == Method.BALANCED_ROUNDS
+        ? sizedIfAllowed(fitted, BalancedRounds.besideLargest(draft, askDraft(fitted).sizes()))
+        : fitted;
+  }
+
+  /** A site may accept only the job as it is. */
+  private Submission sizedIfAllowed(Submission job, JobSpec wanted) {
+    Submission sized = job.sizedAs(wanted);
+    Answers after = askDraft(sized);
+    return askDraft(job).holdFor(after) && !after.has(Willingness.OVER_LIMIT) ? sized : job;
+  }
+
+  /**
+   * Returns the job with its cohort. A table's model is trained in place of solved if that wins
+   * connected sites which cannot give exact sums.
+   */
+  private JobSpec allowed(Submission job) {
+    JobSpec wanted = cohort(job).settle(job.job(), this::ask);
+    if (!Trait.EXACT_TABLE_MODEL.holdsFor(wanted)) {
+      return wanted;
+    }
+    Answers answers = ask(wanted);
+    List<String> overLimit = answers.sites(Willingness.OVER_LIMIT::equals);
+    List<String> withoutSums =
+        facts.sites().stream()
+            .filter(site -> overLimit.contains(site.name()))
+            // A site that has just connected may answer before it has told its limits.
+            .filter(
+                site -> site.limits().isEmpty() || new KnownLimits(site).givesNoExactSums(wanted))
+            .map(Facts.Site::name)
+            .collect(Collectors.toCollection(ArrayList::new));
+    // Training in place of solving costs more than a few small sites add.
+    int needed =
+        job.takesAllSites()
+            ? JobKeys.majority(answers.bySite().size(), job.minSites())
+            : wanted.round().quorum();
+    if (answers.willing() < needed) {
+      withoutSums.addAll(answers.sites(Willingness.TOO_SMALL::equals));
+    }
+    if (withoutSums.isEmpty()) {
+      return wanted;
+    }
+    return TrainedTable.inPlaceOf(job)
+        .map(trained -> cohort(job).settle(trained, this::ask))
+        .filter(trained -> ask(trained).willing() > answers.willing())
+        .filter(trained ->
+            !Collections.disjoint(withoutSums, ask(trained).sites(Willingness::mayAccept)))
+        .orElse(wanted);
+  }
+
+  private Plan.Decided decideEdited(Submission job) {
+    Facts own =
+        new Facts(
+            Facts.Purpose.SIMULATION,
+            facts.sites().stream()
+                .filter(site -> ValidationJob.trainsAt(job.job(), site.name()))
+                .toList(),
+            facts.answers(),
+            Optional.empty());
+    return new Planner(job, own).decide(job);
+  }
+
+  private OpenCohort cohort(Submission job) {
+    return new OpenCohort(job, facts.connected(), facts.away().size());
+  }
+
+  private Answers askDraft(Submission job) {
+    return ask(draft(job));
+  }
+
+  private Answers ask(JobSpec job) {
+    return answered(new Plan.Ask(job, Set.of(), wantsValues));
+  }
+
+  private Answers answered(Plan.Ask question) {
+    return Optional.ofNullable(facts.answers().get(question))
+        .orElseThrow(() -> new Unanswered(question));
+  }
+}

@@ -1,0 +1,47 @@
+package io.tributary.coordinator.sites;
+
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.Caller;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Which jobs a site's client can do.
+ *
+ * @param capabilities as in {@link Caller}
+ */
+public record SiteVersion(List<String> capabilities) {
+  /** A capability, the jobs that need it, and what would let a site without it in. */
+  private record Need(String capability, Predicate<JobSpec> neededBy, String objection) {}
+
+  private static final List<Need> NEEDS =
+      List.of(
+          new Need(
+              Caller.PRIVATE_RECORDS,
+              JobSpec::protectsRecords,
+              "its client adds no noise: it must upgrade to private-records/1"),
+          new Need(
+              Caller.MASKED_SUMS,
+              JobSpec::masksUpdates,
+              "its client masks no updates: it must upgrade to masked-sums/1"),
+          new Need(
+              Caller.STUDIES,
+              job -> job.dataset() != null,
+              "its client knows no named data sets: it must upgrade to studies/1"),
+          new Need(
+              Caller.SOLVED_HEADS,
+              job -> job.method().solvesHead(),
+              "its own trainer cannot solve a head: state local.head: trained"));
+
+  /** Why the site is left out of a job. */
+  public Optional<String> objection(JobSpec job) {
+    if (!capabilities.contains(Caller.FLOOR) && !capabilities.contains(Caller.FOREIGN)) {
+      return Optional.of("its Tributary is older than 0.5.0: this site must upgrade");
+    }
+    return NEEDS.stream()
+        .filter(need -> !capabilities.contains(need.capability()) && need.neededBy().test(job))
+        .map(Need::objection)
+        .findFirst();
+  }
+}

@@ -1,0 +1,122 @@
+package io.tributary.training.decode;
+
+import io.tributary.training.decode.GrowingText.CharacterStream;
+import io.tributary.training.decode.TokenChoice.SamplingSettings;
+import io.tributary.training.engine.DecodingEngine;
+import io.tributary.training.engine.RunningBatch;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** One text while it is generated. Only its {@link #result} is safe on any thread. */
+@NullMarked
+public final class Continuation implements RunningBatch.Text {
+  final TokenText vocabulary;
+  final GenerationSettings settings;
+  private final int[] prompt;
+  private final int[] source;
+  private final @Nullable TokenSampler sampler; // a beam search draws nothing
+  private final GrowingText text;
+  private final Consumer<String> pieces;
+  private final CharacterStream characters = new CharacterStream();
+  private final CompletableFuture<GeneratedText> result = new CompletableFuture<>();
+  private int toldBytes;
+  private volatile int reusedTokens;
+
+  /**
+   * Prepares a text.
+   *
+   * @param source what an encoder reads; none for a decoder alone
+   * @param occurrence from 1; the same seed and prompt give another text for each
+   * @param pieces gets whole characters, on the thread that computes
+   */
+  public Continuation(
+      TokenText vocabulary,
+      GenerationSettings settings,
+      int[] prompt,
+      int[] source,
+      int occurrence,
+      Consumer<String> pieces) {
+    this.vocabulary = vocabulary;
+    this.settings = settings;
+    this.prompt = prompt;
+    this.source = source;
+    this.text = new GrowingText(vocabulary, settings, prompt);
+    this.sampler =
+        settings.choice() instanceof SamplingSettings sampling
+            ? new TokenSampler(sampling, prompt, vocabulary.tokens(), occurrence)
+            : null;
+    this.pieces = pieces;
+  }
+
+  /** Cancelling it ends the work. */
+  public CompletableFuture<GeneratedText> result() {
+    return result;
+  }
+
+  public int reusedTokens() {
+    return reusedTokens;
+  }
+
+  boolean isDrawn() {
+    return sampler != null;
+  }
+
+  /** Ends with what a beam search has found. */
+  void finish(GeneratedText found) {
+    if (!found.text().isEmpty()) {
+      pieces.accept(found.text());
+    }
+    result.complete(found);
+  }
+
+  @Override
+  public int[] prompt() {
+    return prompt;
+  }
+
+  @Override
+  public int[] source() {
+    return source;
+  }
+
+  @Override
+  public int maxTokens() {
+    return Math.min(settings.maxTokens(), settings.maxBytes());
+  }
+
+  @Override
+  public boolean hasEnded() {
+    return result.isDone();
+  }
+
+  @Override
+  public void reused(int tokens) {
+    reusedTokens = tokens;
+  }
+
+  @Override
+  public int next(float[] logits, int from) {
+    if (hasEnded()) {
+      return DecodingEngine.IDLE;
+    }
+    int token = Objects.requireNonNull(sampler).draw(logits, from, text::allows, text::isBlank);
+    if (token == TokenText.NO_TOKEN) {
+      text.cutOff();
+    } else {
+      text.append(token);
+    }
+    String piece = text.settled(characters, toldBytes);
+    toldBytes = text.settledBytes();
+    if (!piece.isEmpty()) {
+      pieces.accept(piece);
+    }
+    if (text.ending().isEmpty()) {
+      return token;
+    }
+    result.complete(text.finished());
+    return DecodingEngine.IDLE;
+  }
+}
