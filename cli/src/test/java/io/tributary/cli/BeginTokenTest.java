@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.sources.JobCorpus;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.Split;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.Split;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.training.engine.TokenBatch;

@@ -3,7 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.sources.DataOptions;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NewModelDirectory;

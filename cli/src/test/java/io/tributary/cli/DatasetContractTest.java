@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.ScoringSet;
-import io.tributary.client.train.internal.data.Split;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.train.data.Dataset;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.ScoringSet;
+import io.tributary.client.train.data.Split;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DraftedSettings;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;

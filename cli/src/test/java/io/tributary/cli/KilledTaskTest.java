@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalUpdate;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.spill.SavedWork;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
-import io.tributary.client.ReceiptAudit;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.explain.ReceiptAudit;
+import io.tributary.client.privacy.SpendAccount;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

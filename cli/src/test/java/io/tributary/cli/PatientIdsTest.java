@@ -3,12 +3,12 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.SiteTable;
-import io.tributary.client.internal.task.DataFindings;
-import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.task.DataFindings;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.simulation.virtual.ImageRecords;
 import io.tributary.simulation.virtual.Partition;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.train.EvaluationTask;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.cli.serve.Access;
 import io.tributary.cli.serve.ModelServer;
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import java.io.IOException;

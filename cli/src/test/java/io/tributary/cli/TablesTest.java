@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.ClientHost;
-import io.tributary.client.internal.storage.OwnScores;
+import io.tributary.client.agent.ClientHost;
+import io.tributary.client.storage.OwnScores;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -178,7 +178,7 @@ class TablesTest extends ExampleFederation {
     BlockingQueue<String> said = new LinkedBlockingQueue<>();
     var logger =
         (ch.qos.logback.classic.Logger)
-            LoggerFactory.getLogger("io.tributary.client.internal.storage.FinishedModels");
+            LoggerFactory.getLogger("io.tributary.client.storage.FinishedModels");
     AppenderBase<ILoggingEvent> ear =
         new AppenderBase<>() {
           @Override

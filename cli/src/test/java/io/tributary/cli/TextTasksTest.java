@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.targets.TargetTexts;
-import io.tributary.client.train.DataForJob;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.train.data.DataForJob;
+import io.tributary.client.train.data.TargetTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.NewModelDirectory;

@@ -57,7 +57,7 @@ class TwinAgentsTest {
   /** What the agents say of their connections. */
   private static final class AgentLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final Logger logger =
-        (Logger) LoggerFactory.getLogger("io.tributary.client.ClientCore");
+        (Logger) LoggerFactory.getLogger("io.tributary.client.agent.ClientCore");
     private final Level before = logger.getLevel();
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
 

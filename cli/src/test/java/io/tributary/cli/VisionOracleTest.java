@@ -3,10 +3,10 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.files.DataFiles;
 import io.tributary.client.data.images.Preprocessing;
+import io.tributary.client.data.images.SiteImages;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;

@@ -1,5 +1,7 @@
 package io.tributary.client;
 
+import io.tributary.client.agent.SiteTrainers;
+import io.tributary.client.config.SessionBounds;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;

@@ -5,10 +5,17 @@ import static io.tributary.common.config.UserErrorException.failed;
 import com.google.protobuf.ByteString;
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.page.PageCertificate;
-import io.tributary.client.internal.connection.SiteCertificate;
-import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.page.SitePage;
-import io.tributary.client.internal.task.TaskRunner;
+import io.tributary.client.agent.AgentEnding;
+import io.tributary.client.agent.ClientCore;
+import io.tributary.client.agent.SiteCertificate;
+import io.tributary.client.agent.SiteTrainers;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.config.SiteSetup;
+import io.tributary.client.home.SiteHome;
+import io.tributary.client.page.SitePage;
+import io.tributary.client.ports.ClientPorts;
+import io.tributary.client.task.ClientStatus;
+import io.tributary.client.task.TaskRunner;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.ConfigReader;
@@ -51,7 +58,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One site at work: a {@link ClientCore} with threads, sockets and a locked home. {@code tributary
- * client start} runs one or, in a {@link ClientHost}, several.
+ * client start} runs one or, in a {@link io.tributary.client.agent.ClientHost}, several.
  *
  * <p>Three threads: the wire's event loop, the agent's own, which owns all state of the core, and
  * the {@link TaskRunner#trainingThread}, which several sites of a process share.
@@ -161,7 +168,7 @@ public final class ClientAgent implements AutoCloseable {
    *
    * @param shared where they all train; empty for a thread of its own
    */
-  static ClientAgent open(
+  public static ClientAgent open(
       SiteConfig config, AgentOptions options, Optional<ExecutorService> shared) {
     HostLibraries.requireForSite();
     TlsMaterial identity = config.tls().load(options.clock());
@@ -201,7 +208,7 @@ public final class ClientAgent implements AutoCloseable {
   }
 
   /** Serves the site's page, metrics and health until it is closed. */
-  synchronized void servePage(SiteConfig config) {
+  public synchronized void servePage(SiteConfig config) {
     try {
       page =
           PageServer.start(
@@ -221,7 +228,7 @@ public final class ClientAgent implements AutoCloseable {
     }
   }
 
-  SitePage page(SiteConfig config) {
+  public SitePage page(SiteConfig config) {
     return new SitePage(config, core, core::look, site, certificate::end, audit, trainer, options);
   }
 

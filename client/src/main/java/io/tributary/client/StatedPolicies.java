@@ -1,7 +1,8 @@
 package io.tributary.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
 import io.tributary.common.config.Kinds;
 import java.util.Map;
 import java.util.TreeMap;

@@ -4,6 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.tributary.client.agent.AgentEnding;
+import io.tributary.client.agent.ClientCore;
+import io.tributary.client.agent.FakeCoordinator;
+import io.tributary.client.agent.FakeTrainer;
+import io.tributary.client.agent.LogCapture;
+import io.tributary.client.agent.NoLeaks;
+import io.tributary.client.agent.SiteUnderTest;
+import io.tributary.client.agent.TestFederation;
+import io.tributary.client.agent.TestJobs;
+import io.tributary.client.config.ReconnectBounds;
+import io.tributary.client.config.SessionBounds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.HomeLock;

@@ -3,6 +3,9 @@ package io.tributary.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tributary.client.config.ReconnectBounds;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.config.SiteTraining;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import java.nio.file.Files;

@@ -2,12 +2,12 @@ package io.tributary.lab;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;

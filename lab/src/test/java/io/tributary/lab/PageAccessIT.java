@@ -7,7 +7,7 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.SiteRegister;
 import io.tributary.certs.Validity;
-import io.tributary.client.ClientHost;
+import io.tributary.client.agent.ClientHost;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.CoordinatorConfig;

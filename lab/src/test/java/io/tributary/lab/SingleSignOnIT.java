@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
-import io.tributary.client.ClientHost;
+import io.tributary.client.agent.ClientHost;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Json;
 import io.tributary.common.tls.SiteName;

@@ -6,7 +6,7 @@ import io.netty.util.ResourceLeakDetector;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SiteTrainers;
+import io.tributary.client.agent.SiteTrainers;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;

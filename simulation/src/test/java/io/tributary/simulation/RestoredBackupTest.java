@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.certs.CertificateAuthority;
-import io.tributary.client.AgentEnding;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SiteRestore;
+import io.tributary.client.agent.AgentEnding;
+import io.tributary.client.agent.SiteRestore;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;

@@ -2,8 +2,8 @@ package io.tributary.cli.client;
 
 import io.tributary.cli.options.SiteQuestion;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SiteRestore;
-import io.tributary.client.internal.privacy.SpendAccount;
+import io.tributary.client.agent.SiteRestore;
+import io.tributary.client.privacy.SpendAccount;
 import java.time.Clock;
 import java.util.List;
 import java.util.Locale;

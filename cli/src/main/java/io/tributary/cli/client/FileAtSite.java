@@ -1,8 +1,8 @@
 package io.tributary.cli.client;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.StatedJob;

@@ -2,9 +2,9 @@ package io.tributary.cli.client;
 
 import io.tributary.cli.Noun;
 import io.tributary.cli.options.SiteQuestion;
-import io.tributary.client.ReceiptAudit;
-import io.tributary.client.ReceiptAudit.Finding;
-import io.tributary.client.ReceiptAudit.Verdict;
+import io.tributary.client.explain.ReceiptAudit;
+import io.tributary.client.explain.ReceiptAudit.Finding;
+import io.tributary.client.explain.ReceiptAudit.Verdict;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.tributary.cli.client;
 
 import io.tributary.cli.options.SiteQuestion;
-import io.tributary.client.Approvals;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.consent.LabelFiles;
+import io.tributary.client.consent.Approvals;
+import io.tributary.client.consent.LabelFiles;
 import io.tributary.common.audit.Audit;
 import java.io.PrintWriter;
 import java.nio.file.Path;

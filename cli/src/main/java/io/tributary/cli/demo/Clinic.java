@@ -1,9 +1,9 @@
 package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.predict.AskedModel;
+import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.simulation.FederationHome.SiteFiles;

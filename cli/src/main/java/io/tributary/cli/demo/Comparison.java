@@ -2,13 +2,13 @@ package io.tributary.cli.demo;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.SiteSplit;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
-import io.tributary.client.train.ModelTrainer;
-import io.tributary.client.train.internal.data.Datasets;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;

@@ -1,6 +1,6 @@
 package io.tributary.cli.demo;
 
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
 import io.tributary.common.job.JobSpec;
 import io.tributary.examples.shakespeare.SpeakingRole;
 import io.tributary.examples.shakespeare.SpokenPlays;

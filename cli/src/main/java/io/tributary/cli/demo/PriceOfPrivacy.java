@@ -4,13 +4,13 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.SharedMemory;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTable;
-import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.agent.SharedMemory;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;

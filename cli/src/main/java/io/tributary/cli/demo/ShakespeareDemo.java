@@ -3,7 +3,7 @@ package io.tributary.cli.demo;
 import io.tributary.cli.demo.SiteKiller.Meanwhile;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.texts.TextDataset;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

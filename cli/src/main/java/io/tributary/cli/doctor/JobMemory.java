@@ -1,7 +1,7 @@
 package io.tributary.cli.doctor;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.terms.ComputeChoices;
+import io.tributary.client.config.ComputeChoices;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.train.TaskRefusedException;

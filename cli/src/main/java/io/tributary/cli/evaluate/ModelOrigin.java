@@ -1,7 +1,7 @@
 package io.tributary.cli.evaluate;
 
 import io.tributary.cli.model.ModelHome;
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.common.algorithm.LocalTraining;

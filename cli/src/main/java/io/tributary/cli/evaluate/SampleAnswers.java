@@ -1,8 +1,8 @@
 package io.tributary.cli.evaluate;
 
+import io.tributary.client.predict.AskedModel;
+import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.page.Sheet;
 import io.tributary.training.scoring.ScoringProgress;

@@ -1,8 +1,8 @@
 package io.tributary.cli.generate;
 
 import io.tributary.cli.options.AnswerOptions;
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.LanguageModel;
+import io.tributary.client.predict.AskedModel;
+import io.tributary.client.predict.LanguageModel;
 import io.tributary.common.usage.Require;
 import io.tributary.training.chat.Chat;
 import io.tributary.training.grammar.JsonSchema;

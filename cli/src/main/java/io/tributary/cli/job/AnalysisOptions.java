@@ -1,5 +1,6 @@
 package io.tributary.cli.job;
 
+import io.tributary.client.draft.AskedAnalysis;
 import io.tributary.common.model.AnalysisRules.Method;
 import io.tributary.common.usage.Require;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.tributary.cli.job;
 
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.draft.ColumnProfile;
+import io.tributary.client.draft.JobDraft;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;

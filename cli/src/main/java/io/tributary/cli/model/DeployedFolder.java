@@ -1,6 +1,6 @@
 package io.tributary.cli.model;
 
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;

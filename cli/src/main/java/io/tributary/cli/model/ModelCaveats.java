@@ -1,6 +1,6 @@
 package io.tributary.cli.model;
 
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.ModelHistory;

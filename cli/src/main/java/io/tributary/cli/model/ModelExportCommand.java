@@ -3,7 +3,7 @@ package io.tributary.cli.model;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;

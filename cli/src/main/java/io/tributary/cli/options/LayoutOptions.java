@@ -1,7 +1,7 @@
 package io.tributary.cli.options;
 
 import io.tributary.client.data.ChatColumns;
-import io.tributary.client.data.internal.conversations.PromptRows;
+import io.tributary.client.data.texts.PromptRows;
 import io.tributary.common.usage.Require;
 import java.util.HashMap;
 import java.util.List;

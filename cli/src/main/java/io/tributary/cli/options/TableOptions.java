@@ -3,7 +3,7 @@ package io.tributary.cli.options;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
 import io.tributary.client.sources.DataOptions;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;

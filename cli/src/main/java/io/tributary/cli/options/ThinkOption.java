@@ -1,6 +1,6 @@
 package io.tributary.cli.options;
 
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.usage.Require;
 import java.util.Optional;

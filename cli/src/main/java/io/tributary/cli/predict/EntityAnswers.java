@@ -1,12 +1,12 @@
 package io.tributary.cli.predict;
 
 import io.tributary.client.data.AnnotatedText;
-import io.tributary.client.data.TextRows;
+import io.tributary.client.data.texts.TextRows;
+import io.tributary.client.predict.AskedModel;
+import io.tributary.client.predict.EntityPredictor;
 import io.tributary.client.predict.Prediction;
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.EntityPredictor;
-import io.tributary.client.targets.Target;
-import io.tributary.client.targets.TargetReader;
+import io.tributary.client.train.data.Target;
+import io.tributary.client.train.data.TargetReader;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
 import io.tributary.common.store.Json;

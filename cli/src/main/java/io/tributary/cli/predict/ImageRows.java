@@ -2,11 +2,11 @@ package io.tributary.cli.predict;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Rows;
-import io.tributary.client.data.internal.files.FileFormats;
-import io.tributary.client.data.internal.files.SourceKeys;
-import io.tributary.client.data.internal.images.ImageColumns;
-import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.client.data.files.FileFormats;
+import io.tributary.client.data.files.Rows;
+import io.tributary.client.data.files.SourceKeys;
+import io.tributary.client.data.images.ImageColumns;
+import io.tributary.client.data.images.ImageListing;
 import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;

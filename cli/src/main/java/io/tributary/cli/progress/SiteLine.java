@@ -1,7 +1,7 @@
 package io.tributary.cli.progress;
 
-import io.tributary.client.ClientStatus;
-import io.tributary.client.ClientStatus.Doing;
+import io.tributary.client.task.ClientStatus;
+import io.tributary.client.task.ClientStatus.Doing;
 import io.tributary.common.time.Durations;
 import java.util.Comparator;
 import java.util.List;

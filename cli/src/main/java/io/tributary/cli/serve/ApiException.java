@@ -1,7 +1,7 @@
 package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.client.predict.internal.kinds.LanguageModel;
+import io.tributary.client.predict.LanguageModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;

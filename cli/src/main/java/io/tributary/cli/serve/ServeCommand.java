@@ -6,7 +6,7 @@ import io.tributary.cli.model.ModelCaveats;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.progress.LiveLine;
-import io.tributary.client.predict.internal.kinds.AskedModel;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.TlsContexts;

@@ -1,12 +1,12 @@
 package io.tributary.cli.simulate;
 
-import io.tributary.cli.job.RepeatedIds;
 import io.tributary.cli.job.RunEnding;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.Screen;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.draft.RepeatedIds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;

@@ -10,7 +10,7 @@ import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.progress.CtrlC;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.DataFormat;
-import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.files.FileFormats;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;

@@ -1,12 +1,12 @@
 package io.tributary.cli.worker;
 
 import io.tributary.client.data.cells.LabelCells;
+import io.tributary.client.predict.AskedModel;
+import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.Predictor;
 import io.tributary.client.predict.TextPair;
 import io.tributary.client.predict.TrainedModel;
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.coordinator.workbench.Order;

@@ -3,7 +3,7 @@ package io.tributary.cli.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.coordinator.CoordinatorConfig;
 import java.io.IOException;

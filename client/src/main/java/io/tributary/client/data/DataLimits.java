@@ -55,12 +55,12 @@ public record DataLimits(
   }
 
   /** For data that is read while as much is held already. */
-  DataLimits besideOthers() {
+  public DataLimits besideOthers() {
     return Kinds.with(this, "heap-bytes", heapBytes / 2);
   }
 
   /** Most rows of a table: its cells may lie on disk, but lists of its rows are held. */
-  long maxTableRows() {
+  public long maxTableRows() {
     return Math.min(1 << 30, heapBytes / 48);
   }
 

@@ -256,7 +256,7 @@ public record DataSource(
    * The keys that say how a file of this format is written, for a source with other paths or
    * columns.
    */
-  Map<String, Object> layoutKeys(DataFormat of) {
+  public Map<String, Object> layoutKeys(DataFormat of) {
     Map<String, Object> keys = Kinds.parameters(this);
     keys.keySet()
         .retainAll(
@@ -285,7 +285,7 @@ public record DataSource(
   }
 
   /** Files of plain text at a path, whatever their endings; folders are labels. */
-  static DataSource ofTexts(Path path) {
+  public static DataSource ofTexts(Path path) {
     return builder().path(path.toString()).format(DataFormat.FOLDERS).build();
   }
 

@@ -21,7 +21,7 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class Records {
   /** The person of a row that names none. */
-  static final long NOBODY = 0;
+  public static final long NOBODY = 0;
 
   private final boolean persons;
   private final long nameless;
@@ -67,12 +67,12 @@ public final class Records {
   }
 
   /** The first 64 bits of a text's SHA-256. */
-  static long name(String text) {
+  public static long name(String text) {
     return ByteBuffer.wrap(Sha256.begin().digest(text.getBytes(StandardCharsets.UTF_8))).getLong();
   }
 
   /** The name of a person, whatever its case and its spaces: two names would be two records. */
-  static long person(String text) {
+  public static long person(String text) {
     return text == null || Words.isMissing(text.strip())
         ? NOBODY
         : name(Words.key(text.replaceAll("(?U)\\s", "")).toLowerCase(Locale.ROOT));

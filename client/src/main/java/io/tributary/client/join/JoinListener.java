@@ -1,6 +1,6 @@
 package io.tributary.client.join;
 
-import io.tributary.client.DataReport;
+import io.tributary.client.explain.DataReport;
 import io.tributary.common.wire.Route;
 import java.nio.file.Path;
 

@@ -1,6 +1,6 @@
 package io.tributary.client.join;
 
-import io.tributary.client.TrainerRules;
+import io.tributary.client.config.TrainerRules;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

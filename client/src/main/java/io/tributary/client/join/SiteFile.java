@@ -4,12 +4,12 @@ import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.SiteTraining;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.config.SiteTraining;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.TextColumns;
-import io.tributary.client.data.internal.files.SourceKeys;
-import io.tributary.client.data.internal.images.ImageColumns;
+import io.tributary.client.data.files.SourceKeys;
+import io.tributary.client.data.images.ImageColumns;
+import io.tributary.client.data.texts.TextColumns;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;

@@ -5,8 +5,8 @@ import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.certs.Invitation;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.log.FormerRuns;
+import io.tributary.client.home.SiteHome;
+import io.tributary.client.log.FormerRuns;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.HomeLock;

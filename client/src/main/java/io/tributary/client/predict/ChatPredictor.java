@@ -1,6 +1,5 @@
 package io.tributary.client.predict;
 
-import io.tributary.client.predict.internal.kinds.LanguageModel;
 import io.tributary.common.usage.Require;
 
 /**

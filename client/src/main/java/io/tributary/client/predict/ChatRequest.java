@@ -1,7 +1,5 @@
 package io.tributary.client.predict;
 
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
-import io.tributary.client.predict.internal.kinds.Query;
 import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;
 import io.tributary.training.chat.AnswerRules;

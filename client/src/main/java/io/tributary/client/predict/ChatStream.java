@@ -1,7 +1,5 @@
 package io.tributary.client.predict;
 
-import io.tributary.client.predict.internal.kinds.Answer;
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
 import io.tributary.training.chat.Message;
 import io.tributary.training.decode.GeneratedText;
 import java.util.function.Consumer;

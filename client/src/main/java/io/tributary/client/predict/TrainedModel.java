@@ -1,14 +1,5 @@
 package io.tributary.client.predict;
 
-import io.tributary.client.predict.internal.kinds.AskedModel;
-import io.tributary.client.predict.internal.kinds.EntityPredictor;
-import io.tributary.client.predict.internal.kinds.GenerationPredictor;
-import io.tributary.client.predict.internal.kinds.ImagePredictor;
-import io.tributary.client.predict.internal.kinds.LanguageModel;
-import io.tributary.client.predict.internal.kinds.OutputDecoder;
-import io.tributary.client.predict.internal.kinds.PixelPredictor;
-import io.tributary.client.predict.internal.kinds.RowPredictor;
-import io.tributary.client.predict.internal.kinds.TextPredictor;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;

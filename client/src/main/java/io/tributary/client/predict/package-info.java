@@ -1,2 +1,5 @@
-/** Predictions of a trained model. Begin with {@link io.tributary.client.predict.TrainedModel}. */
+/**
+ * Predictions of a trained model, with a predictor for each kind. Begin at {@link
+ * io.tributary.client.predict.TrainedModel}.
+ */
 package io.tributary.client.predict;

@@ -1,8 +1,8 @@
 package io.tributary.client.process;
 
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;

@@ -1,7 +1,7 @@
 package io.tributary.client.process;
 
-import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalTrainer;
+import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Architecture;

@@ -1,11 +1,11 @@
 package io.tributary.client.process;
 
-import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.Outlook;
 import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;

@@ -1,13 +1,13 @@
 package io.tributary.client.process;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.tensor.Layout;

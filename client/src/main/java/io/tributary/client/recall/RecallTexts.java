@@ -1,14 +1,14 @@
 package io.tributary.client.recall;
 
-import io.tributary.client.chat.Conversations;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TokenizedTexts;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TokenizedTexts;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.data.Conversations;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.ScoringSet;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;

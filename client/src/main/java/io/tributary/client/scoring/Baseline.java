@@ -1,6 +1,6 @@
 package io.tributary.client.scoring;
 
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

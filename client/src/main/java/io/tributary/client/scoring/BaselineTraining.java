@@ -1,7 +1,7 @@
 package io.tributary.client.scoring;
 
 import io.tributary.client.train.TrainingTask;
-import io.tributary.client.train.internal.data.Split;
+import io.tributary.client.train.data.Split;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.ServerRules;

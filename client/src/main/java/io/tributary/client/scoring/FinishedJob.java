@@ -1,12 +1,12 @@
 package io.tributary.client.scoring;
 
-import static io.tributary.client.internal.storage.FinishedModels.JOB_FILE;
+import static io.tributary.client.storage.FinishedModels.JOB_FILE;
 
-import io.tributary.client.Approvals;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.log.FormerRuns;
-import io.tributary.client.internal.log.SiteLog;
+import io.tributary.client.consent.Approvals;
+import io.tributary.client.home.SiteHome;
+import io.tributary.client.log.FormerRuns;
+import io.tributary.client.log.SiteLog;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;

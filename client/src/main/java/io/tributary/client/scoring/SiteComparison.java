@@ -1,12 +1,12 @@
 package io.tributary.client.scoring;
 
-import io.tributary.client.ReceiptAudit;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.data.DataFiles;
+import io.tributary.client.config.TrainingChoices;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.internal.home.SpendFile;
-import io.tributary.client.internal.terms.TrainingChoices;
+import io.tributary.client.data.files.DataFiles;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.explain.ReceiptAudit;
+import io.tributary.client.home.SpendFile;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;

@@ -1,13 +1,13 @@
 package io.tributary.client.scoring;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.internal.home.SiteHome;
-import io.tributary.client.internal.terms.ComputeChoices;
+import io.tributary.client.config.ComputeChoices;
+import io.tributary.client.home.SiteHome;
 import io.tributary.client.process.PretrainedEngines;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;

@@ -1,13 +1,13 @@
 package io.tributary.client.scoring;
 
 import io.tributary.client.data.Records;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.TaskRefusedException;
-import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.ScoringSet;
-import io.tributary.client.train.internal.data.Split;
+import io.tributary.client.train.data.Dataset;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.ScoringSet;
+import io.tributary.client.train.data.Split;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;

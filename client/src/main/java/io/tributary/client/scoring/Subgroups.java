@@ -2,10 +2,10 @@ package io.tributary.client.scoring;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
 import io.tributary.client.data.cells.Words;
-import io.tributary.client.data.internal.images.ImageListing;
-import io.tributary.client.data.internal.texts.SiteColumn;
+import io.tributary.client.data.images.ImageListing;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.texts.SiteColumn;
 import io.tributary.common.usage.Require;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;

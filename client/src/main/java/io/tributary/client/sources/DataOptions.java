@@ -2,11 +2,12 @@ package io.tributary.client.sources;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.data.DataFiles;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Resize;
-import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.files.DataFiles;
+import io.tributary.client.data.files.FileFormats;
+import io.tributary.client.data.images.ImageCorpus;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;

@@ -1,13 +1,14 @@
 package io.tributary.client.sources;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TextColumns;
-import io.tributary.client.data.TextCorpus;
-import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.TextDatasets;
+import io.tributary.client.data.images.ImageCorpus;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TextColumns;
+import io.tributary.client.data.texts.TextCorpus;
+import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.data.texts.TextDatasets;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.tributary.client.train;
 
-import io.tributary.client.data.TableColumns;
+import io.tributary.client.data.tables.TableColumns;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.wire.SiteCheck;

@@ -1,8 +1,8 @@
 package io.tributary.client.train;
 
-import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.files.DataProblems;
+import io.tributary.client.data.tables.NumericTable;
 import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;

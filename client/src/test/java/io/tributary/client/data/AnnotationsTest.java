@@ -3,8 +3,12 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.internal.files.ConllRows;
-import io.tributary.client.data.internal.files.DataProblems;
+import io.tributary.client.data.files.ConllRows;
+import io.tributary.client.data.files.DataProblems;
+import io.tributary.client.data.texts.DataReader;
+import io.tributary.client.data.texts.TextColumns;
+import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.data.texts.TextDatasets;
 import io.tributary.common.config.Kinds;
 import java.io.IOException;
 import java.io.StringReader;

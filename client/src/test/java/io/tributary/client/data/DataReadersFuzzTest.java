@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.tributary.client.data.texts.DataReader;
+import io.tributary.client.data.texts.DataReading;
+import io.tributary.client.data.texts.Readings;
 import io.tributary.common.random.CounterRandom;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

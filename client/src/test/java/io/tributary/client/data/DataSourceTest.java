@@ -3,7 +3,8 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.internal.files.FileFormats;
+import io.tributary.client.data.files.FileFormats;
+import io.tributary.client.data.texts.Readings;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import java.nio.charset.StandardCharsets;

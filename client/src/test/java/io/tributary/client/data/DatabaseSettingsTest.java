@@ -2,7 +2,7 @@ package io.tributary.client.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.data.internal.tables.DatabaseQuery;
+import io.tributary.client.data.files.DatabaseQuery;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -1,12 +1,15 @@
 package io.tributary.client.data;
 
-import static io.tributary.client.data.Readings.jsonLines;
-import static io.tributary.client.data.Readings.problems;
-import static io.tributary.client.data.Readings.read;
-import static io.tributary.client.data.Readings.small;
-import static io.tributary.client.data.Readings.texts;
+import static io.tributary.client.data.texts.Readings.jsonLines;
+import static io.tributary.client.data.texts.Readings.problems;
+import static io.tributary.client.data.texts.Readings.read;
+import static io.tributary.client.data.texts.Readings.small;
+import static io.tributary.client.data.texts.Readings.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.data.texts.DataReader;
+import io.tributary.client.data.texts.DataReading;
+import io.tributary.client.data.texts.Readings;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

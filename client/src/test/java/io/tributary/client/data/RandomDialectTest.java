@@ -3,6 +3,8 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.cells.Numeral;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.texts.Readings;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.math.BigDecimal;

@@ -3,8 +3,9 @@ package io.tributary.client.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.internal.files.FileFormats;
-import io.tributary.client.data.internal.files.NamedFiles;
+import io.tributary.client.data.files.FileFormats;
+import io.tributary.client.data.files.NamedFiles;
+import io.tributary.client.data.images.SiteImages;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;
 import java.nio.file.Files;

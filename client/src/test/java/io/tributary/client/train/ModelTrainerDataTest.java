@@ -3,8 +3,9 @@ package io.tributary.client.train;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.LogCapture;
+import io.tributary.client.agent.LogCapture;
 import io.tributary.client.data.DataSource;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;

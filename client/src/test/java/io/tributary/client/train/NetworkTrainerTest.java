@@ -3,8 +3,8 @@ package io.tributary.client.train;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.NumericSource;
-import io.tributary.client.data.NumericTable;
+import io.tributary.client.data.tables.NumericSource;
+import io.tributary.client.data.tables.NumericTable;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.NumericSource;
-import io.tributary.client.data.NumericTable;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.tables.NumericSource;
+import io.tributary.client.data.tables.NumericTable;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;

@@ -2,8 +2,9 @@ package io.tributary.client.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.job.DataRules;

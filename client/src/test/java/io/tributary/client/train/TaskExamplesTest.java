@@ -3,9 +3,10 @@ package io.tributary.client.train;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.engine.TokenBatch;

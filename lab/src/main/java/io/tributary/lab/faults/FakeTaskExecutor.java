@@ -1,6 +1,6 @@
 package io.tributary.lab.faults;
 
-import io.tributary.client.TaskExecutor;
+import io.tributary.client.ports.TaskExecutor;
 import io.tributary.client.train.TaskCancelledException;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;

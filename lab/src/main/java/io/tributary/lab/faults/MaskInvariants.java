@@ -3,7 +3,7 @@ package io.tributary.lab.faults;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.tributary.client.ClientPorts;
+import io.tributary.client.ports.ClientPorts;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SiteVerifier;
 import io.tributary.common.store.FloatFile;

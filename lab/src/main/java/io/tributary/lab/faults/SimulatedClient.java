@@ -1,13 +1,13 @@
 package io.tributary.lab.faults;
 
-import io.tributary.client.AgentEnding;
-import io.tributary.client.ClientCore;
-import io.tributary.client.ClientPorts;
-import io.tributary.client.ReconnectBounds;
-import io.tributary.client.SessionBounds;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.SiteSetup;
-import io.tributary.client.SiteTraining;
+import io.tributary.client.agent.AgentEnding;
+import io.tributary.client.agent.ClientCore;
+import io.tributary.client.config.ReconnectBounds;
+import io.tributary.client.config.SessionBounds;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.config.SiteSetup;
+import io.tributary.client.config.SiteTraining;
+import io.tributary.client.ports.ClientPorts;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.lab.faults.process.FakeProcess;

@@ -1,7 +1,7 @@
 package io.tributary.lab.finetune;
 
-import io.tributary.client.data.SiteImages;
 import io.tributary.client.data.images.Preprocessing;
+import io.tributary.client.data.images.SiteImages;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.VisionRules;
 import io.tributary.training.engine.BatchImage;

@@ -1,9 +1,9 @@
 package io.tributary.lab.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TokenizedTexts;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TokenizedTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;

@@ -1,10 +1,10 @@
 package io.tributary.lab.finetune;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TokenizedTexts;
-import io.tributary.client.data.internal.images.ImageListing;
+import io.tributary.client.data.images.ImageListing;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TokenizedTexts;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;

@@ -105,8 +105,7 @@ class MutationTest {
   private static void assertChangeBreaks(
       Promise promise, Path scratch, String type, String pattern, String defect) throws Exception {
     String sound =
-        Files.readString(
-            Path.of("../client/src/main/java/io/tributary/client/internal", type + ".java"));
+        Files.readString(Path.of("../client/src/main/java/io/tributary/client", type + ".java"));
     assertThat(sound).containsPattern(pattern);
     Path classes = Files.createTempDirectory(scratch, "changed");
     Path source =

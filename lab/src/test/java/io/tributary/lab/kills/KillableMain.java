@@ -1,13 +1,13 @@
 package io.tributary.lab.kills;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tributary.client.AgentEnding;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
-import io.tributary.client.SessionBounds;
 import io.tributary.client.SiteConfig;
-import io.tributary.client.SiteTrainers;
-import io.tributary.client.data.DataReader;
+import io.tributary.client.agent.AgentEnding;
+import io.tributary.client.agent.SiteTrainers;
+import io.tributary.client.config.SessionBounds;
+import io.tributary.client.data.texts.DataReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.receipts.CertifiedVerifier;

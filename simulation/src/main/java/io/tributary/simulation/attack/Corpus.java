@@ -1,19 +1,19 @@
 package io.tributary.simulation.attack;
 
-import io.tributary.client.SharedMemory;
+import io.tributary.client.agent.SharedMemory;
 import io.tributary.client.data.Records;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
-import io.tributary.client.train.ModelTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
-import io.tributary.client.train.internal.data.ScoringSet;
-import io.tributary.client.train.internal.data.Split;
+import io.tributary.client.train.data.ScoringSet;
+import io.tributary.client.train.data.Split;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.UpdateRules;

@@ -1,14 +1,14 @@
 package io.tributary.simulation.experiment;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TableExamples;
-import io.tributary.client.data.TableReading;
-import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.tables.TableExamples;
+import io.tributary.client.data.tables.TableReading;
+import io.tributary.client.data.texts.TextCorpus;
 import io.tributary.client.sources.JobCorpus;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;

@@ -2,7 +2,7 @@ package io.tributary.simulation.run;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
 import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.training.scoring.ScoringProgress;

@@ -1,6 +1,6 @@
 package io.tributary.simulation.run;
 
-import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.files.DataFiles;
 import io.tributary.client.sources.DataOptions;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;

@@ -2,11 +2,11 @@ package io.tributary.simulation.run;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.PolicyChecks;
-import io.tributary.client.internal.consent.ToldLimits;
-import io.tributary.client.internal.task.CheckAnswers;
-import io.tributary.client.train.internal.data.PooledRows;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
+import io.tributary.client.consent.ToldLimits;
+import io.tributary.client.task.CheckAnswers;
+import io.tributary.client.train.data.PooledRows;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;

@@ -1,7 +1,7 @@
 package io.tributary.simulation.study;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.Table;
+import io.tributary.client.data.tables.Table;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;

@@ -2,7 +2,7 @@ package io.tributary.simulation.study;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tributary.client.data.DataFiles;
+import io.tributary.client.data.files.DataFiles;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

@@ -1,11 +1,11 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SitePolicy;
-import io.tributary.client.data.SiteTable;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TableColumns;
-import io.tributary.client.internal.analysis.SiteAnalysis;
-import io.tributary.client.internal.consent.PolicyChecks;
+import io.tributary.client.analysis.SiteAnalysis;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
+import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.tables.TableColumns;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

@@ -1,11 +1,11 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SharedMemory;
+import io.tributary.client.agent.SharedMemory;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.ComparedModel;
 import io.tributary.client.scoring.ModelComparison;
 import io.tributary.client.scoring.SiteSplit;
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;

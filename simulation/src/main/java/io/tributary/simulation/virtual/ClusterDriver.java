@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SharedMemory;
-import io.tributary.client.internal.task.PrivateWork;
+import io.tributary.client.agent.SharedMemory;
+import io.tributary.client.task.PrivateWork;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;

@@ -1,6 +1,6 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SharedMemory;
+import io.tributary.client.agent.SharedMemory;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;

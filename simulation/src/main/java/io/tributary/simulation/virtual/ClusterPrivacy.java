@@ -1,9 +1,9 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SharedMemory;
-import io.tributary.client.internal.privacy.NoisePlan;
-import io.tributary.client.internal.task.PrivateWork;
-import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.agent.SharedMemory;
+import io.tributary.client.privacy.NoisePlan;
+import io.tributary.client.task.PrivateWork;
+import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;

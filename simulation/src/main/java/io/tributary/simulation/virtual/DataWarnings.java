@@ -2,7 +2,7 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Topic;
-import io.tributary.client.internal.task.DataFindings;
+import io.tributary.client.task.DataFindings;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.program.Trait;
 import java.util.ArrayList;

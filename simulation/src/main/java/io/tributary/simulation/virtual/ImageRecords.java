@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteImages;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.usage.Require;

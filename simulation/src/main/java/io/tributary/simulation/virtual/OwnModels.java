@@ -1,6 +1,6 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.internal.home.LocalState;
+import io.tributary.client.home.LocalState;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;

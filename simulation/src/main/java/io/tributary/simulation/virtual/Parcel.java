@@ -2,10 +2,10 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteImages;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.TextDatasets;
+import io.tributary.client.data.images.SiteImages;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.data.texts.TextDatasets;
 import io.tributary.client.train.ProgramFile;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;

@@ -1,10 +1,10 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;

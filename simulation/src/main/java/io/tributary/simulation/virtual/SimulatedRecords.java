@@ -1,10 +1,10 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.Datasets;
-import io.tributary.client.train.internal.data.LabelClass;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.train.data.Dataset;
+import io.tributary.client.train.data.Datasets;
+import io.tributary.client.train.data.LabelClass;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.tls.SiteName;

@@ -3,7 +3,7 @@ package io.tributary.simulation.virtual;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
-import io.tributary.client.ClientPorts;
+import io.tributary.client.ports.ClientPorts;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.common.algorithm.FoldHook;
 import io.tributary.common.config.Kinds;

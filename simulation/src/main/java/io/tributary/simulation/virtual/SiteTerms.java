@@ -1,6 +1,6 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.tls.SiteName;

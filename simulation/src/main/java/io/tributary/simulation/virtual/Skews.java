@@ -2,7 +2,7 @@ package io.tributary.simulation.virtual;
 
 import static io.tributary.common.config.UserErrorException.usage;
 
-import io.tributary.client.data.TableExamples;
+import io.tributary.client.data.tables.TableExamples;
 import io.tributary.common.random.CounterRandom;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;

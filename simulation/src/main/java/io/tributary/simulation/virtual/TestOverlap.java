@@ -1,6 +1,6 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.train.internal.data.Dataset;
+import io.tributary.client.train.data.Dataset;
 import io.tributary.common.random.CounterRandom;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.data.DataFiles;
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.data.files.DataFiles;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;

@@ -1,11 +1,11 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TextDataset;
-import io.tributary.client.data.TextDatasets;
-import io.tributary.client.train.internal.data.Dataset;
-import io.tributary.client.train.internal.data.LabelClass;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.data.texts.TextDatasets;
+import io.tributary.client.train.data.Dataset;
+import io.tributary.client.train.data.LabelClass;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;

@@ -1,8 +1,8 @@
 package io.tributary.simulation.virtual;
 
 import io.tributary.client.data.DataProblem;
-import io.tributary.client.data.Table;
-import io.tributary.client.data.TableColumns;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.data.tables.TableColumns;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.AnswerSums;

@@ -1,17 +1,17 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.ClientCore;
-import io.tributary.client.ClientPorts;
-import io.tributary.client.ReconnectBounds;
-import io.tributary.client.SessionBounds;
-import io.tributary.client.SiteSetup;
-import io.tributary.client.SiteTraining;
-import io.tributary.client.TaskExecutor;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.TableColumns;
-import io.tributary.client.internal.task.PrivateWork;
-import io.tributary.client.internal.task.SiteClasses;
-import io.tributary.client.internal.terms.PrivateTerms;
+import io.tributary.client.agent.ClientCore;
+import io.tributary.client.config.ReconnectBounds;
+import io.tributary.client.config.SessionBounds;
+import io.tributary.client.config.SiteSetup;
+import io.tributary.client.config.SiteTraining;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.tables.TableColumns;
+import io.tributary.client.ports.ClientPorts;
+import io.tributary.client.ports.TaskExecutor;
+import io.tributary.client.task.PrivateWork;
+import io.tributary.client.task.SiteClasses;
+import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -42,8 +42,8 @@ import java.util.function.Supplier;
 
 /**
  * A client without a process of its own: the deployed program's {@link ClientCore} with virtual
- * time, a connection in memory, {@link io.tributary.client.SharedMemory} for a disk, and training
- * on the simulation's workers.
+ * time, a connection in memory, {@link io.tributary.client.agent.SharedMemory} for a disk, and
+ * training on the simulation's workers.
  *
  * <pre>
  *   start ─► (the core at work) ─(drops out: its process is gone)─► away ─(its attempt is over)─► start …

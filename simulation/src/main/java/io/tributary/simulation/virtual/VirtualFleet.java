@@ -1,9 +1,9 @@
 package io.tributary.simulation.virtual;
 
-import io.tributary.client.ClientPorts;
-import io.tributary.client.SharedMemory;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.TaskExecutor;
+import io.tributary.client.agent.SharedMemory;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.ports.ClientPorts;
+import io.tributary.client.ports.TaskExecutor;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;

@@ -2,9 +2,9 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.Approvals;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.JobDifferences;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.Approvals;
+import io.tributary.client.consent.JobDifferences;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.stated.FileDigests;
 import io.tributary.training.jobs.JobFiles;

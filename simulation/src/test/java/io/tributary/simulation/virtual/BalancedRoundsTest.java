@@ -2,7 +2,7 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.TransformerConfig;

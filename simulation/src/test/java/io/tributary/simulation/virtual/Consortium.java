@@ -2,11 +2,11 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.Approvals;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.ApprovalFiles;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.ApprovalFiles;
+import io.tributary.client.consent.Approvals;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;

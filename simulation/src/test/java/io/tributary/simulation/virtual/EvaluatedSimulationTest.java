@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteTable;
-import io.tributary.client.data.Table;
-import io.tributary.client.train.internal.data.ScoringSet;
+import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.tables.Table;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;

@@ -2,10 +2,10 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.refusals.Outlook;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.wire.TaskId;
 import io.tributary.coordinator.job.RoundRecord;

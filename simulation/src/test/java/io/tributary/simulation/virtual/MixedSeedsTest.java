@@ -2,8 +2,8 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.JobRemarks;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.JobRemarks;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;

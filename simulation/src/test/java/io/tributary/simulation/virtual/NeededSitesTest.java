@@ -2,8 +2,8 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.Approvals;
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.Approvals;
 import io.tributary.common.history.Histories;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.DataWatch;
 import io.tributary.client.data.Records;
+import io.tributary.client.data.site.DataWatch;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;

@@ -3,12 +3,12 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tributary.client.Approvals;
-import io.tributary.client.SitePolicy;
-import io.tributary.client.internal.consent.LabelFiles;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.Approvals;
+import io.tributary.client.consent.LabelFiles;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.head.LastLayer;

@@ -2,11 +2,11 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tributary.client.SitePolicy;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
+import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.LocalTrainer;
-import io.tributary.client.train.ModelTrainer;
+import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.UpdateSource;
 import io.tributary.common.program.PooledTableProgram;

@@ -3,7 +3,7 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.TextCorpus;
+import io.tributary.client.data.texts.TextCorpus;
 import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package io.tributary.simulation.virtual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.SiteData;
-import io.tributary.client.data.SiteTexts;
-import io.tributary.client.data.TextDataset;
+import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.texts.TextDataset;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.FeedForwardRules;

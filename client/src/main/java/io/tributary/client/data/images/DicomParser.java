@@ -4,6 +4,7 @@ import static io.tributary.client.data.images.DicomTag.PIXELS;
 import static io.tributary.client.data.images.DicomTag.SYNTAX;
 import static io.tributary.client.data.images.ImageLimits.require;
 
+import io.tributary.client.data.files.ImageFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

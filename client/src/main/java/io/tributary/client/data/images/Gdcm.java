@@ -2,6 +2,7 @@ package io.tributary.client.data.images;
 
 import static io.tributary.client.data.images.ImageLimits.require;
 
+import io.tributary.client.data.files.ImageFiles;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.time.Durations;

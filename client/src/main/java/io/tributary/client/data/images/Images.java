@@ -2,6 +2,7 @@ package io.tributary.client.data.images;
 
 import static io.tributary.client.data.images.ImageLimits.require;
 
+import io.tributary.client.data.files.ImageFiles;
 import java.awt.color.ColorSpace;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;

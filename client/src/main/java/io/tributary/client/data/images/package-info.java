@@ -1,2 +1,2 @@
-/** Decodes PNG, JPEG and DICOM to the pixels that a viewer shows. */
+/** Lists and checks a site's images, and decodes them to the pixels that a viewer shows. */
 package io.tributary.client.data.images;

@@ -1,2 +1,0 @@
-/** A site's conversations as the examples of a job. */
-package io.tributary.client.chat;

@@ -1,0 +1,239 @@
+package io.tributary.client.explain;
+
+import io.tributary.client.config.MetricNames;
+import io.tributary.client.consent.PolicyChecks;
+import io.tributary.client.terms.PrivateTerms;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.job.DraftedSettings;
+import io.tributary.common.job.JobClasses;
+import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.SiteValues;
+import io.tributary.common.page.Sheet;
+import io.tributary.common.program.Disclosure;
+import io.tributary.common.program.JobNoise;
+import io.tributary.common.program.Release;
+import io.tributary.common.program.RoundProgram;
+import io.tributary.common.program.Trait;
+import io.tributary.common.stated.TunedDefaults;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a steward reads first, on the page and in {@code client explain}: who asks, why, and what
+ * leaves.
+ */
+public final class ReviewOpening {
+  private ReviewOpening() {}
+
+  /** Who asks for what, by heading. The texts come from outside, so each is kept to one line. */
+  public static Map<String, String> request(JobSpec job, @Nullable String submittedBy) {
+    Map<String, String> facts = new LinkedHashMap<>();
+    facts.put(
+        "Who asks",
+        submittedBy == null
+            ? "Not known: no coordinator has said who submitted this job."
+            : submittedBy + ", according to the coordinator");
+    facts.put("Purpose", Objects.toString(job.purpose(), "The job states no purpose."));
+    facts.put(
+        "Reference",
+        Objects.toString(job.reference(), "The job states no reference, such as an ethics vote."));
+    facts.put(
+        "Data set",
+        Objects.toString(
+            job.dataset(),
+            job.method().isAnalysis() || job.asksStatistics() || job.model().external() == null
+                ? "This site's default data set."
+                : "The data that this site gives its own trainer."));
+    facts.put(
+        "Sites asked",
+        job.namedSites().isEmpty()
+            ? "Any site of the federation."
+            : String.join(", ", job.namedSites()));
+    facts.replaceAll((heading, text) -> OneLine.of(text, Integer.MAX_VALUE));
+    return facts;
+  }
+
+  /** What leaves the site if it takes the job, in sentences. */
+  public static List<String> leaves(JobSpec job, UpdateExplanation leaving) {
+    List<String> sentences = new ArrayList<>();
+    List<String> columns = PolicyChecks.columnsOf(job).toList();
+    if (!columns.isEmpty()) {
+      sentences.add(
+          "The job reads these columns: "
+              + OneLine.of(String.join(", ", columns), Integer.MAX_VALUE)
+              + ".");
+    }
+    RoundProgram program = RoundProgram.of(job);
+    for (Release release : program.releases()) {
+      sentences.addAll(
+          switch (release.payload()) {
+            case UPDATE, NOISY_UPDATE, NOISY_GRADIENTS -> ofUpdates(job, release, leaving);
+            case HEAD_SUMS, NOISY_HEAD_SUMS -> HeadSumsReview.sentences(job, release);
+            case ANALYSIS_SUMS -> ofAnalysis(job);
+          });
+    }
+    if (program.evaluation() == RoundProgram.Evaluation.STATISTICS) {
+      sentences.add(Disclosure.STATISTICS.text());
+      sentences.add(
+          "The coordinator sees this site's own numbers, without noise. The records themselves stay here.");
+    } else if (program.evaluation() == RoundProgram.Evaluation.VALIDATION) {
+      if (program.releases().isEmpty()) {
+        sentences.add("The job only evaluates a model, so no model update leaves.");
+      }
+      if (job.data().heldOutShare() == 1) {
+        sentences.add("All of this site's records are its validation set.");
+      }
+      sentences.addAll(program.has(Trait.POOLED_CELLS) ? List.of() : ofEvaluations(job, leaving));
+      if (job.protectsRecords()) {
+        sentences.add(
+            "This site adds noise, which limits what the job reveals of any one record (differential privacy, epsilon %s, delta %s). The number of records is not protected."
+                .formatted(
+                    Sheet.number(job.privacy().epsilon()),
+                    PrivateTerms.shown(job.privacy().delta())));
+        new JobNoise(job).trust().ifPresent(sentences::add);
+        DraftedSettings.caveat(DraftedSettings.of(job)).ifPresent(sentences::add);
+      }
+      sentences.add(
+          job.model().external() == null
+              ? "The rows, texts and images themselves stay here."
+              : "A trainer installed at this site computes these numbers. Tributary sends no records, but cannot tell what that trainer puts into the numbers, or what else it does.");
+    }
+    Disclosure.outsideRounds(job.protectsRecords()).stream()
+        .filter(each -> concerns(job, each))
+        .forEach(each -> sentences.add(each.text()));
+    Disclosure.ofData(job).forEach(each -> sentences.add(each.text()));
+    if (!job.protectsRecords()) {
+      sentences.add(afterAWithdrawal(job));
+    }
+    return sentences;
+  }
+
+  private static boolean concerns(JobSpec job, Disclosure disclosure) {
+    return switch (disclosure) {
+      case COMMON_VALUES -> SiteValues.mayEnter(job);
+      case ROUGH_SIZE -> TunedDefaults.followsData(job);
+      // The answer may have turned this job's balanced rounds into others.
+      case PROSE ->
+          job.method() != Method.BALANCED_ROUNDS
+              && TunedDefaults.followsData(job)
+              && job.objective() == Objective.LANGUAGE_MODEL;
+      case LABELS ->
+          !job.method().isAnalysis()
+              && !job.asksStatistics()
+              && !new JobClasses(job).names().isEmpty();
+      case SEED ->
+          !job.method().isAnalysis() && !job.asksStatistics() && job.model().external() != null;
+      default -> true;
+    };
+  }
+
+  private static String afterAWithdrawal(JobSpec job) {
+    if (job.asksStatistics()) {
+      return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
+    }
+    boolean compared = job.method().isAnalysis() || Trait.EXACT_TABLE_MODEL.holdsFor(job);
+    return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Other patients who come or go do not reliably hide that person: only noise does. Take the records out, and accept the next job only with differential privacy."
+        .formatted(
+            compared
+                ? "that person's row"
+                : Trait.ENCODES_RECORDS.holdsFor(job)
+                    ? "the label and the vector of that person's text or image"
+                    : "that person's records",
+            compared
+                ? "This site warns of most such pairs, and refuses those with policy.refuse-similar-rows."
+                : "This site does not notice such a pair.");
+  }
+
+  private static List<String> ofAnalysis(JobSpec job) {
+    String seen =
+        !job.masksUpdates()
+            ? "The coordinator sees this site's own sums: there is no secure aggregation."
+            : job.analysis().showsSites()
+                ? "The job uses secure aggregation, but also asks for figures of each site, which that does not hide."
+                : "With secure aggregation, a coordinator that follows the protocol sees only the totals of %s sites."
+                    .formatted(job.round().quorum());
+    return List.of(
+        Disclosure.ANALYSIS_SUMS.text(),
+        "Those of the analysis %s leave in %s. The rows themselves stay here."
+            .formatted(job.analysis().method(), rounds(job)),
+        seen,
+        HeadSumsReview.NO_NOISE,
+        "Every site of the job gets the result.");
+  }
+
+  private static List<String> ofUpdates(JobSpec job, Release release, UpdateExplanation leaving) {
+    List<String> sentences = new ArrayList<>();
+    sentences.add(Disclosure.of(release.payload()).text());
+    sentences.add(
+        String.format(
+            Locale.ROOT,
+            "In %s, a model update of %,d bytes leaves.",
+            rounds(job),
+            leaving.updateBytes()));
+    sentences.add(
+        job.masksUpdates()
+            ? "With secure aggregation, a coordinator that follows the protocol sees only the sum of at least %s sites' updates."
+                .formatted(job.round().quorum())
+            : "The coordinator sees this site's own update: there is no secure aggregation.");
+    if (!job.protectsRecords()) {
+      sentences.add("There is no differential privacy at this site.");
+    }
+    sentences.add(
+        "With each update, the coordinator sees this site's aggregation weight, which follows from its number of examples"
+            + (leaving.metrics().isEmpty()
+                ? "."
+                : ", and its " + String.join(", ", leaving.metrics()) + "."));
+    return sentences;
+  }
+
+  /** The sums of a solved head in a few words; null if the job has none. */
+  public static @Nullable String headSums(JobSpec job) {
+    return RoundProgram.of(job)
+        .headSums()
+        .map(sums ->
+            String.format(
+                Locale.ROOT,
+                "%s counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
+                sums.payload().hasNoise() ? "noisy" : "exact",
+                sums.maxCount(),
+                sums.maxBytes()))
+        .orElse(null);
+  }
+
+  private static List<String> ofEvaluations(JobSpec job, UpdateExplanation leaving) {
+    return leaving.withheld().contains(MetricNames.LOSS)
+        ? List.of("No result of an evaluation leaves, because this site's policy withholds it.")
+        : Disclosure.ofValidation(job.protectsRecords(), leaving.withheld().isEmpty()).stream()
+            .map(Disclosure::text)
+            .toList();
+  }
+
+  private static String rounds(JobSpec job) {
+    return job.rounds() == 1
+        ? "one round"
+        : String.format(Locale.ROOT, "each of up to %,d rounds", job.rounds());
+  }
+
+  /** All of it for a terminal. */
+  public static String text(JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving) {
+    StringBuilder out = new StringBuilder();
+    request(job, submittedBy)
+        .forEach((heading, text) -> out.append("%-13s%s\n".formatted(heading + ":", text)));
+    out.append(
+        leaving.refusal() == null
+            ? "\nIf this site takes the job:\n"
+            : "\nNothing leaves, because " + OneLine.of(leaving.refusal()) + ". Otherwise:\n");
+    leaves(job, leaving).forEach(sentence -> out.append("  ").append(sentence).append('\n'));
+    if (leaving.warning() != null) {
+      out.append("  WARNING: ").append(OneLine.ofEach(leaving.warning())).append('\n');
+    }
+    return out.toString();
+  }
+}

@@ -1,0 +1,258 @@
+package io.tributary.client.predict;
+
+import io.tributary.common.config.ThreadsVariable;
+import io.tributary.common.job.Objective;
+import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.Stack;
+import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.system.NativeDirectory;
+import io.tributary.training.chat.Chat;
+import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.chat.ChatPrompt;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Tool;
+import io.tributary.training.decode.ByteText;
+import io.tributary.training.decode.Continuation;
+import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.decode.DecodingLoop;
+import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.TokenText;
+import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.pretrained.BaseTokenizers;
+import io.tributary.training.tokens.ByteTokenizer;
+import io.tributary.training.tokens.TextTokenizer;
+import java.nio.IntBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one way from a conversation or a text to a model's answer. Any thread may ask. It tokenizes
+ * on that thread, and its {@link DecodingLoop} computes.
+ */
+public final class LanguageModel implements AutoCloseable {
+
+  /** A prompt is longer than the model's context. */
+  public static final class TooLongException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1L;
+
+    TooLongException(String message) {
+      super(message);
+    }
+  }
+
+  /** A query whose prompt is tokenized, and which is not yet computed. */
+  public static final class Prepared {
+    private final Query query;
+    private final TokenText vocabulary;
+    private final int[] tokens;
+    private final String note;
+
+    private Prepared(Query query, TokenText vocabulary, int[] tokens, String note) {
+      this.query = query;
+      this.vocabulary = vocabulary;
+      this.tokens = tokens;
+      this.note = note;
+    }
+
+    /** What is unusual about the prompt; empty if nothing is. */
+    public String note() {
+      return note;
+    }
+  }
+
+  private final TextModelConfig config;
+  private final Path tokenizerFile;
+  private final boolean thinks;
+  private final DecodingLoop loop;
+  private final TextTokenizer tokenizer;
+  private final TokenText words;
+
+  /** The tokenizers are native, so none may be closed while another thread uses it. */
+  private final ReadWriteLock use = new ReentrantReadWriteLock();
+
+  private boolean closed;
+  private @Nullable ChatEncoder encoder;
+
+  public LanguageModel(AskedModel model) {
+    this(model, model.path().resolve(ModelDirectory.TOKENIZER_FILE), true);
+  }
+
+  /** The same with another tokenizer, or without the key-value cache. */
+  public LanguageModel(AskedModel model, Path tokenizerFile, boolean cached) {
+    NativeDirectory.offerToNd4j();
+    this.config = model.description().textConfig();
+    this.tokenizerFile = tokenizerFile;
+    this.thinks = model.thinks();
+    this.tokenizer = BaseTokenizers.open(model.description(), tokenizerFile);
+    this.words =
+        tokenizer instanceof ByteTokenizer
+            ? new ByteText(config.vocabularySize())
+            : new TokenizerText(tokenizer, config.vocabularySize());
+    this.loop =
+        new DecodingLoop(
+            config,
+            model.weights().get(),
+            cached ? DecodingEngines.cached() : DecodingEngines.uncached(),
+            ThreadsVariable.orAllCores());
+  }
+
+  /** Whether a model was made or trained for conversations. Any other can only imitate one. */
+  public static boolean chats(AskedModel model) {
+    TextModelConfig config = model.description().textConfig();
+    return config.base() != null
+        && (config.base().chatFormat() != null || Objective.of(config) == Objective.INFILLING);
+  }
+
+  /** A model that only continues texts may have no chat format. */
+  private synchronized ChatEncoder encoder() {
+    if (encoder == null) {
+      encoder = ChatEncoder.toTalk(config, tokenizerFile);
+    }
+    return encoder;
+  }
+
+  public boolean canThink() {
+    return encoder().reasons();
+  }
+
+  public int positions() {
+    return loop.positions();
+  }
+
+  public long cacheBytes() {
+    return loop.cacheBytes();
+  }
+
+  public Chat beginChat(Optional<String> system, List<Tool> tools) {
+    return new Chat(encoder(), system, tools, thinks);
+  }
+
+  /**
+   * Tokenizes a query.
+   *
+   * @throws IllegalArgumentException if the model cannot read it
+   */
+  public Prepared prepare(Query query) {
+    return whileOpen(() -> query.text() == null ? ofMessages(query) : ofText(query, query.text()));
+  }
+
+  private Prepared ofText(Query query, String text) {
+    int[] tokens = hasEncoder() ? words.source(text) : words.prompt(text);
+    if (query.withinContext()) {
+      requireFit(tokens, "");
+    }
+    return new Prepared(
+        query,
+        words,
+        tokens,
+        tokens.length > positions() ? "Only a part of the prompt fits into the context." : "");
+  }
+
+  private Prepared ofMessages(Query query) {
+    List<Message> messages = query.messages();
+    if (messages.isEmpty() || !messages.get(messages.size() - 1).role().asks()) {
+      throw new IllegalArgumentException(
+          "there is nothing to answer: end the conversation with a user's message or a tool's result");
+    }
+    ChatPrompt prompt = new ChatPrompt(encoder(), words, messages, thinks, query.rules());
+    requireFit(prompt.prompt(""), " in its chat format");
+    return new Prepared(query, prompt, prompt.prompt(""), prompt.unbound().orElse(""));
+  }
+
+  private void requireFit(int[] tokens, String form) {
+    if (tokens.length > positions()) {
+      throw new TooLongException(
+          "the prompt has %d tokens%s but the model reads %d: shorten it"
+              .formatted(tokens.length, form, positions()));
+    }
+  }
+
+  private boolean hasEncoder() {
+    return config.stack() == Stack.ENCODER_DECODER;
+  }
+
+  /** Begins to answer. Equal prompts of one call draw different texts. */
+  public List<Answer> start(List<Prepared> prompts) {
+    return whileOpen(() -> {
+      List<Continuation> texts = new ArrayList<>();
+      List<Answer> answers = new ArrayList<>();
+      Map<IntBuffer, Integer> occurrences = new HashMap<>();
+      for (Prepared each : prompts) {
+        int[] first = hasEncoder() ? words.start() : each.tokens;
+        BlockingQueue<Optional<String>> pieces = new LinkedBlockingQueue<>();
+        Continuation text =
+            new Continuation(
+                each.vocabulary,
+                limited(each.query, first.length),
+                first,
+                hasEncoder() ? each.tokens : new int[0],
+                occurrences.merge(IntBuffer.wrap(first), 1, Integer::sum),
+                piece -> pieces.add(Optional.of(piece)));
+        texts.add(text);
+        answers.add(
+            new Answer(
+                pieces,
+                text,
+                each.vocabulary instanceof ChatPrompt chat ? chat : null,
+                each.tokens.length,
+                each.note));
+      }
+      loop.start(texts);
+      return answers;
+    });
+  }
+
+  public Answer start(Query query) {
+    return start(List.of(prepare(query))).get(0);
+  }
+
+  /** An answer's last token is never read, so it needs no position. */
+  private GenerationSettings limited(Query query, int promptTokens) {
+    GenerationSettings asked = query.settings();
+    return query.withinContext()
+        ? new GenerationSettings(
+            asked.choice(),
+            Math.min(asked.maxTokens(), positions() - promptTokens + 1),
+            asked.maxBytes(),
+            asked.stops())
+        : asked;
+  }
+
+  private <T> T whileOpen(Supplier<T> work) {
+    use.readLock().lock();
+    try {
+      if (closed) {
+        throw new IllegalStateException("the predictor is closed");
+      }
+      return work.get();
+    } finally {
+      use.readLock().unlock();
+    }
+  }
+
+  /** Cancels the answers that have not ended. */
+  @Override
+  public void close() {
+    use.writeLock().lock();
+    try {
+      if (!closed) {
+        closed = true;
+        loop.close();
+        Optional.ofNullable(encoder).ifPresent(ChatEncoder::close);
+        tokenizer.close();
+      }
+    } finally {
+      use.writeLock().unlock();
+    }
+  }
+}
