@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.ScratchDirectory;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.views.JobReader;
 import java.io.IOException;
@@ -229,7 +230,7 @@ class ConsortiumIT extends ExampleFederation {
 
   /** Returns the job once it is as wanted, or does not go on by itself. */
   private JobView awaitJob(String name, Predicate<JobView> wanted) throws Exception {
-    JobReader jobs = JobReader.of(directory.resolve(config).resolveSibling("home"));
+    JobReader jobs = AdminClient.orHome(directory.resolve(config).resolveSibling("home"));
     while (true) {
       try {
         JobView job = jobs.job(name).job();

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.store.StoredPlans;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
@@ -124,7 +124,8 @@ class FineTuningDataTest {
     Path home = directory.resolve("run/coordinator");
     new StoredPlans(home)
         .keepStated(
-            JobReader.of(home).job("a").job().runId(), StatedJobs.read(job("from: tiny", "")));
+            AdminClient.orHome(home).job("a").job().runId(),
+            StatedJobs.read(job("from: tiny", "")));
     assertThat(work.run(0, SIMULATE + "run")).contains("cut off at 256 tokens");
   }
 

@@ -3,8 +3,8 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.store.StoredPlans;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -181,7 +181,7 @@ class SimulatedPolicyTest {
     Path home = files.directory().resolve("run/coordinator");
     new StoredPlans(home)
         .keepStated(
-            JobReader.of(home).job("job").job().runId(),
+            AdminClient.orHome(home).job("job").job().runId(),
             StatedJobs.read(files.write("job.yaml", job)));
     assertThat(files.json(RUN + " --out ~run").get("modelDigest")).isEqualTo(digest);
     assertThat(files.json(RUN + " --out ~new").get("modelDigest")).isNotEqualTo(digest);

@@ -14,11 +14,11 @@ import io.tributary.common.model.NormRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.SqliteLedger;
 import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import java.io.IOException;
@@ -104,7 +104,7 @@ class SimulationContractTest extends ExampleFederation {
     change("sites/east.csv", "poor,bad", "dull,dull");
     runBothWays("b", "--model ~first");
 
-    assertThat(JobReader.of(real()).spec("b").model().initialWeights()).isNotNull();
+    assertThat(AdminClient.orHome(real()).spec("b").model().initialWeights()).isNotNull();
     assertThat(model(real(), "b").description().classes()).contains("dull");
     assertSameModel("b");
   }
@@ -120,7 +120,7 @@ class SimulationContractTest extends ExampleFederation {
   }
 
   private static String plan(Path home) {
-    return ConfigReader.toYaml(JobReader.of(home).spec("a"));
+    return ConfigReader.toYaml(AdminClient.orHome(home).spec("a"));
   }
 
   /** Each case has its own federation, because a site remembers which sums it has released. */

@@ -10,12 +10,12 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.form.Draft;
 import io.tributary.coordinator.form.Template;
 import io.tributary.coordinator.views.BegunJobs;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -90,7 +90,7 @@ class StatedKeysTest {
     }
     assertThat(here.run(0, "job show second" + CONFIG)).contains(NOISY);
     StatedJob stored =
-        BegunJobs.named("first", JobReader.of(here.directory().resolve("home")))
+        BegunJobs.named("first", AdminClient.orHome(here.directory().resolve("home")))
             .stated()
             .orElseThrow();
     String body = Draft.ofCopy(edited, stored, 2, Set.of()).resolved();

@@ -13,10 +13,10 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.stated.FileDigests;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.store.StoredPlans;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.simulation.LoopbackPort;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
@@ -81,7 +81,7 @@ class StoredJobTest {
   }
 
   private JobSpec stored(String name) {
-    return JobReader.of(home).spec(name);
+    return AdminClient.orHome(home).spec(name);
   }
 
   /** Leaves the run that job.yaml would have begun if two of its defaults had been others. */
@@ -94,7 +94,7 @@ class StoredJobTest {
 
   private void forgetOtherDefaults(String job, boolean keysAreStored) throws IOException {
     Path file = here.write("job.yaml", job);
-    String run = JobReader.of(home).job("a").job().runId();
+    String run = AdminClient.orHome(home).job("a").job().runId();
     if (keysAreStored) {
       new StoredPlans(home).keepStated(run, StatedJobs.read(file));
     } else {

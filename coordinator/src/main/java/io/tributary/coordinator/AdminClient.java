@@ -34,6 +34,7 @@ import io.tributary.coordinator.sites.SiteView;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.HomeBases;
 import io.tributary.coordinator.store.ModelUploads;
+import io.tributary.coordinator.views.HomeJobs;
 import io.tributary.coordinator.views.JobFetch;
 import io.tributary.coordinator.views.JobReader;
 import io.tributary.coordinator.views.ModelSource;
@@ -107,6 +108,11 @@ public final class AdminClient implements JobReader {
                     TlsContexts.forSite(
                         TlsMaterial.loadPerson(identity, Clock.systemUTC()),
                         TlsProvider.preferred()));
+  }
+
+  /** Returns the coordinator that runs in a home, or else what the home itself says. */
+  public static JobReader orHome(Path home) {
+    return CoordinatorHome.isInhabited(home) ? new AdminClient(home) : new HomeJobs(home);
   }
 
   /** A page of the coordinator's audit, or of its authority's. */

@@ -9,7 +9,6 @@ import io.tributary.coordinator.page.JobReport;
 import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.HomeLedger;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.coordinator.views.JobViews;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -39,7 +38,7 @@ public final class JobSheet {
 
   private static JobView live(Path home, JobView stored) {
     try {
-      JobView live = JobReader.of(home).job(stored.job()).job();
+      JobView live = AdminClient.orHome(home).job(stored.job()).job();
       // If the job has ended meanwhile, the rounds that were read are not all of them.
       return JobViews.state(live).isEnded()
           ? stored

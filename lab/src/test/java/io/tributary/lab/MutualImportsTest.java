@@ -36,7 +36,7 @@ class MutualImportsTest {
           "DataSource and ConversationFiles",
               "DataSource.asConversations reads the source's files.",
           "DataSource and SourceKeys", "DataSource.holdsTable detects the source's format.",
-          "JobReader and HomeJobs", "JobReader.of returns this implementation of itself.");
+          "JobReader and HomeJobs", "AdminClient.orHome returns this implementation of itself.");
 
   @Test
   void onlyTheKnownPairsImportEachOther() throws IOException {

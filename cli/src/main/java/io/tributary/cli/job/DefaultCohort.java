@@ -6,6 +6,7 @@ import io.tributary.common.model.ModelConfig;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.tls.PeerIdentity;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.views.BegunJobs;
@@ -35,7 +36,7 @@ public final class DefaultCohort {
   public static Submission atStart(Path file, CoordinatorConfig coordinator, PrintWriter notes) {
     StatedJob stated = StatedJobs.read(file);
     Optional<Submission> begun =
-        BegunJobs.like(stated, () -> JobReader.of(Path.of(coordinator.home())));
+        BegunJobs.like(stated, () -> AdminClient.orHome(Path.of(coordinator.home())));
     Submission written =
         StatedJobs.submission(
             stated,

@@ -31,6 +31,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.stated.DraftText;
 import io.tributary.common.stated.UnresolvedJob;
 import io.tributary.common.usage.Require;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.form.Draft;
 import io.tributary.coordinator.results.RunResult;
@@ -237,7 +238,7 @@ final class JobNewCommand extends Verb {
       JobReader jobs =
           remote.isAsked(tables.config)
               ? remote.client()
-              : JobReader.of(Path.of(CoordinatorConfig.read(tables.config).home()));
+              : AdminClient.orHome(Path.of(CoordinatorConfig.read(tables.config).home()));
       JobSpec asked = jobs.spec(statistics);
       tables.dataset = tables.dataset == null ? asked.dataset() : tables.dataset;
       RunResult.Answered found =

@@ -57,7 +57,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
 
   /** The coordinator, or the home that it has left. */
   final JobReader jobs() {
-    return isRemote() ? coordinator() : JobReader.of(home());
+    return isRemote() ? coordinator() : AdminClient.orHome(home());
   }
 
   /** Prints where a job stands, and then its result or what qualifies its scores. */

@@ -5,6 +5,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.views.JobReader;
@@ -61,7 +62,7 @@ public final class ModelHome {
   private static <T> Optional<T> ask(Path model, Function<JobReader, T> question) {
     try {
       return Files.exists(CoordinatorHome.ledger(of(model)))
-          ? Optional.of(question.apply(JobReader.of(of(model))))
+          ? Optional.of(question.apply(AdminClient.orHome(of(model))))
           : Optional.empty();
     } catch (UserErrorException e) {
       LoggerFactory.getLogger(ModelHome.class).debug("the model's job is not known", e);

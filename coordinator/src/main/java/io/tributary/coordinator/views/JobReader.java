@@ -1,12 +1,10 @@
 package io.tributary.coordinator.views;
 
 import io.tributary.common.job.JobSpec;
-import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.results.JobResult;
 import io.tributary.coordinator.results.JobView;
-import io.tributary.coordinator.store.CoordinatorHome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,11 +14,6 @@ import java.util.function.BiConsumer;
 
 /** Where one may ask about a home's jobs, whether a coordinator runs in it or not. */
 public interface JobReader {
-  /** Returns the coordinator that runs in a home, or else what the home itself says. */
-  static JobReader of(Path home) {
-    return CoordinatorHome.isInhabited(home) ? new AdminClient(home) : new HomeJobs(home);
-  }
-
   /** The running job, or else the newest one. */
   JobStatus status();
 

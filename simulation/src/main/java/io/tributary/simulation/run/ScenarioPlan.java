@@ -22,6 +22,7 @@ import io.tributary.common.stated.Submission;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.v1.CheckAnswer;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.planning.Answers;
 import io.tributary.coordinator.planning.Facts;
 import io.tributary.coordinator.planning.Plan;
@@ -30,7 +31,6 @@ import io.tributary.coordinator.planning.SiteAnswer;
 import io.tributary.coordinator.planning.Willingness;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.store.StoredPlans;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.simulation.virtual.FittedContext;
 import io.tributary.simulation.virtual.NamedSites;
 import io.tributary.simulation.virtual.OutDirectory;
@@ -80,7 +80,7 @@ record ScenarioPlan(
     Optional<JobSpec> stored = begun.filter(run -> goesOn(job, run)).map(Submission::job);
     if (stored.isPresent()) {
       Path home = out.resolve("coordinator");
-      String run = JobReader.of(home).job(stored.get().name()).job().runId();
+      String run = AdminClient.orHome(home).job(stored.get().name()).job().runId();
       SiteTerms terms = planned(Submission.of(stored.get()), stored.get(), true).terms();
       return told(
           stored.get(),

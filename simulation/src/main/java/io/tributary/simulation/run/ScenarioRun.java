@@ -18,10 +18,10 @@ import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.usage.Require;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.views.BegunJobs;
-import io.tributary.coordinator.views.JobReader;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.BaselineRuns;
 import io.tributary.simulation.virtual.Cluster;
@@ -184,7 +184,7 @@ public final class ScenarioRun {
     Partition partition = data.partition();
     StatedJob keys = StatedJobs.read(job);
     Optional<Submission> begun =
-        BegunJobs.like(keys, () -> JobReader.of(out.resolve("coordinator")));
+        BegunJobs.like(keys, () -> AdminClient.orHome(out.resolve("coordinator")));
     Submission submission = submission(keys, sites);
     if (submission.job().data().features() != null && scenario.initialWeights != null) {
       ModelConfig start = new ModelDirectory(scenario.initialWeights).description().config();

@@ -8,7 +8,7 @@ import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
-import io.tributary.coordinator.views.JobReader;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.simulation.custom.ServerFunctions;
 import io.tributary.training.backend.BackendKind;
 import io.tributary.training.engine.Precision;
@@ -101,7 +101,7 @@ public final class OutDirectory {
 
   private static boolean holdsJob(Path out, JobSpec job) {
     try {
-      return JobReader.of(out.resolve("coordinator")).spec(job.name()).equals(job);
+      return AdminClient.orHome(out.resolve("coordinator")).spec(job.name()).equals(job);
     } catch (UserErrorException notSubmittedYet) {
       return false;
     }

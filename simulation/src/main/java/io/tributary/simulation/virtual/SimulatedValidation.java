@@ -4,9 +4,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.views.ExternalValidation;
-import io.tributary.coordinator.views.JobReader;
 import java.io.IOException;
 import java.util.SortedMap;
 
@@ -46,6 +46,6 @@ public final class SimulatedValidation {
             null,
             SiteTerms.NONE);
     var unusedSummary = Simulation.run(options, SimulationListener.SILENT);
-    return JobReader.of(options.out().resolve("coordinator")).job(options.job().name());
+    return AdminClient.orHome(options.out().resolve("coordinator")).job(options.job().name());
   }
 }
