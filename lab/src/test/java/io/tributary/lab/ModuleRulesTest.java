@@ -6,17 +6,19 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static io.tributary.lab.MainSources.packageOf;
+import static io.tributary.lab.MainSources.simpleName;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.library.dependencies.SliceAssignment;
-import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
-import java.nio.file.Path;
+import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,10 +64,29 @@ class ModuleRulesTest {
                   "simulation",
                   "examples")));
 
+  /**
+   * The only cycles of packages: each documented class with the packages above it that it imports.
+   * The docs keep these classes beside {@code SiteConfig}, which those packages read. {@code
+   * ClientAgent} starts a site's parts and its page, and {@code AgentOptions} names the standard
+   * trainers.
+   */
+  private static final Map<String, List<String>> UPWARD_IMPORTS =
+      Map.of(
+          "client.ClientAgent", List.of("client.agent", "client.page"),
+          "client.AgentOptions", List.of("client.agent"));
+
+  /** The classes of different packages that import each other, each with its cause. Add none. */
+  private static final Map<String, String> MUTUAL_IMPORTS =
+      Map.of("AgentOptions and SiteTrainers", "AgentOptions.standard names the standard trainers.");
+
   private static JavaClasses classes;
 
+  /** What each class imports, read from the sources: class files lose the owner of a constant. */
+  private static Map<String, List<String>> imports;
+
   @BeforeAll
-  static void importAll() {
+  static void importAll() throws IOException {
+    imports = importsOf(MainSources.read());
     classes =
         new ClassFileImporter()
             .withImportOption(
@@ -169,56 +190,125 @@ class ModuleRulesTest {
     SlicesRuleDefinition.slices().matching(ROOT + "(*)..").should().beFreeOfCycles().check(classes);
   }
 
-  /** A package and its own {@code internal} tree may know each other, so they count as one. */
   @Test
-  void packagesHaveNoCycles() {
-    SliceAssignment withTheirRooms =
-        new SliceAssignment() {
-          @Override
-          public SliceIdentifier getIdentifierOf(JavaClass type) {
-            return type.getName().startsWith(ROOT)
-                ? SliceIdentifier.of(type.getPackageName().replaceFirst("\\.internal\\..*", ""))
-                : SliceIdentifier.ignore();
-          }
-
-          @Override
-          public String getDescription() {
-            return "packages with their rooms";
-          }
-        };
-    SlicesRuleDefinition.slices()
-        .assignedFrom(withTheirRooms)
-        .should()
-        .beFreeOfCycles()
-        .check(classes);
+  void packagesImportDownwards() {
+    assertThat(cycles(imports, UPWARD_IMPORTS))
+        .as("move the class down, or pass it what it needs")
+        .isEmpty();
   }
 
   @Test
-  void roomsHaveNoCyclesAmongThemselves() {
-    SlicesRuleDefinition.slices()
-        .matching(ROOT + "(**).internal.(**)")
-        .should()
-        .beFreeOfCycles()
-        .check(classes);
+  void everyUpwardImportClosesACycleThatADocumentedClassForces() throws IOException {
+    assertThat(DocumentedClassesTest.listed()).containsAll(UPWARD_IMPORTS.keySet());
+    Map<String, Set<String>> downwards = packageImports(imports, UPWARD_IMPORTS);
+    UPWARD_IMPORTS.forEach((type, packages) -> {
+      assertThat(imports.getOrDefault(type, List.of()).stream().map(MainSources::packageOf))
+          .as("what %s imports", type)
+          .containsAll(packages);
+      for (String above : packages) {
+        assertThat(reached(downwards, above)).as("below %s", above).contains(packageOf(type));
+      }
+    });
   }
 
   @Test
-  void everyRoomSaysWhatLivesThere() {
-    assertThat(
-            classes.that(resideInAPackage("..internal..")).stream()
-                .map(JavaClass::getPackageName)
-                .distinct())
-        .isNotEmpty()
-        .allSatisfy(room ->
-            assertThat(
-                    Path.of(
-                        "..",
-                        room.split("\\.", -1)[2],
-                        "src/main/java",
-                        room.replace('.', '/'),
-                        "package-info.java"))
-                .content()
-                .startsWith("/**"));
+  void noTwoClassesOfDifferentPackagesImportEachOther() {
+    assertThat(mutualImports(imports))
+        .as("pass the lower class what it needs, or move the code to where it belongs")
+        .containsExactlyInAnyOrderElementsOf(MUTUAL_IMPORTS.keySet());
+  }
+
+  @Test
+  void staticImportsNestedTypesAndQualifiedNamesCountToo() {
+    Map<String, List<String>> example =
+        importsOf(
+            Map.of(
+                "a.Owner",
+                    "import static io.tributary.b.First.MAX; import io.tributary.c.Second.Part;",
+                "b.First", "import io.tributary.a.Owner;",
+                "c.Second", "int size = io.tributary.a.Owner.size();",
+                "d.Third", "import io.tributary.a.Owner;"));
+    assertThat(mutualImports(example)).containsExactly("Owner and First", "Owner and Second");
+    assertThat(cycles(example, Map.of("a.Owner", List.of("b"))))
+        .containsExactly("a -> c: Owner imports Second", "c -> a: Second imports Owner");
+  }
+
+  @Test
+  void noPackageIsCalledInternal() {
+    assertThat(classes.that(resideInAPackage("..internal..")))
+        .as("name a package by its job; only the docs promise a class to users")
+        .isEmpty();
+  }
+
+  private static Map<String, List<String>> importsOf(Map<String, String> sources) {
+    Map<String, List<String>> named = new TreeMap<>();
+    sources.forEach((type, text) -> named.put(type, MainSources.namedIn(text)));
+    return named;
+  }
+
+  /** Returns what a class imports from other packages, apart from the allowed ones. */
+  private static List<String> checked(
+      String type, List<String> others, Map<String, List<String>> allowed) {
+    return others.stream()
+        .filter(other -> !packageOf(other).equals(packageOf(type)))
+        .filter(other -> !allowed.getOrDefault(type, List.of()).contains(packageOf(other)))
+        .toList();
+  }
+
+  private static Map<String, Set<String>> packageImports(
+      Map<String, List<String>> imports, Map<String, List<String>> allowed) {
+    Map<String, Set<String>> packages = new TreeMap<>();
+    imports.forEach((type, others) -> {
+      for (String other : checked(type, others, allowed)) {
+        packages.computeIfAbsent(packageOf(type), _ -> new TreeSet<>()).add(packageOf(other));
+      }
+    });
+    return packages;
+  }
+
+  private static Set<String> reached(Map<String, Set<String>> packages, String start) {
+    Set<String> reached = new TreeSet<>();
+    Deque<String> open = new ArrayDeque<>(List.of(start));
+    while (!open.isEmpty()) {
+      for (String next : packages.getOrDefault(open.pop(), Set.of())) {
+        if (reached.add(next)) {
+          open.push(next);
+        }
+      }
+    }
+    return reached;
+  }
+
+  /** Returns each import that lies on a cycle of packages. */
+  private static Set<String> cycles(
+      Map<String, List<String>> imports, Map<String, List<String>> allowed) {
+    Map<String, Set<String>> packages = packageImports(imports, allowed);
+    Map<String, Set<String>> below = new TreeMap<>();
+    packages.keySet().forEach(name -> below.put(name, reached(packages, name)));
+    Set<String> onCycles = new TreeSet<>();
+    imports.forEach((type, others) -> {
+      for (String other : checked(type, others, allowed)) {
+        if (below.getOrDefault(packageOf(other), Set.of()).contains(packageOf(type))) {
+          onCycles.add(
+              "%s -> %s: %s imports %s"
+                  .formatted(
+                      packageOf(type), packageOf(other), simpleName(type), simpleName(other)));
+        }
+      }
+    });
+    return onCycles;
+  }
+
+  private static Set<String> mutualImports(Map<String, List<String>> imports) {
+    Set<String> pairs = new TreeSet<>();
+    imports.forEach((type, others) -> {
+      for (String other : others) {
+        if (type.compareTo(other) < 0 && imports.getOrDefault(other, List.of()).contains(type)) {
+          pairs.add(simpleName(type) + " and " + simpleName(other));
+        }
+      }
+    });
+    return pairs;
   }
 
   @Test
