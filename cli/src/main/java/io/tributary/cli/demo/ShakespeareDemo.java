@@ -49,7 +49,7 @@ import java.util.Set;
  *   plays → sites' texts → certificates → processes → rounds (table) → baseline → sample
  * </pre>
  */
-public final class ShakespeareDemo extends Demo<DemoResult> {
+final class ShakespeareDemo extends Demo<DemoResult> {
   private static final double LN_2 = StrictMath.log(2);
   private static final String PROMPT = "To be, or not to be";
   private static final int SAMPLE_BYTES = 300;

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /** Byte strings on a command line: text with {@code \n \r \t \\ \xHH}. */
-public final class ByteEscapes {
+final class ByteEscapes {
   private ByteEscapes() {}
 
   /**

@@ -23,7 +23,7 @@ import java.util.List;
  * @param title where it lies, for messages
  * @param entries hands over every entry in order, verified or not
  */
-public record SignedLog(String title, Entries entries) {
+record SignedLog(String title, Entries entries) {
   /** For when only all of the log counts. */
   public static final Good IGNORED = (statement, entry) -> {};
 

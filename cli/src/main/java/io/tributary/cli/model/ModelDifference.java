@@ -14,7 +14,7 @@ import java.util.Locale;
  * @param tensors in layout order
  * @param whole all of them as one vector
  */
-public record ModelDifference(List<Part> tensors, Part whole) {
+record ModelDifference(List<Part> tensors, Part whole) {
   /**
    * A tensor, or the whole.
    *

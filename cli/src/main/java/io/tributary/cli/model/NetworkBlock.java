@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /** The {@code model.external} block of a job for a network that a file describes. */
-public final class NetworkBlock {
+final class NetworkBlock {
   private static final MathContext DIGITS = new MathContext(3);
 
   private NetworkBlock() {}

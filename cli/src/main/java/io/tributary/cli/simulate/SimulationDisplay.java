@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows a simulation to people: a line for each round as it comes, and how far the rest is. */
-public final class SimulationDisplay implements SimulationListener, Supplier<Activity> {
+final class SimulationDisplay implements SimulationListener, Supplier<Activity> {
   /** The width of all columns with five scores. */
   static final int WIDEST_ROW = 114;
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Opens one data set. If that fails, it tries again whenever a job needs the data set, so the site
  * serves its others meanwhile and needs no restart. Safe on any thread.
  */
-public final class DatasetOpening<T> {
+final class DatasetOpening<T> {
   private static final Logger LOG = LoggerFactory.getLogger(DatasetOpening.class);
 
   /** The agent's thread asks, and must not wait for large data. */

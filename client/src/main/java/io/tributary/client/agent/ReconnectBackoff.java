@@ -20,7 +20,7 @@ import java.time.Clock;
  *
  * <p>Owned by the agent's thread.
  */
-public final class ReconnectBackoff {
+final class ReconnectBackoff {
   /** A connection that lived this long was a success. */
   static final long STABLE_MILLIS = 5_000;
 

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * and its remarks on jobs, and again when they change. Confined to the agent's thread; tables are
  * read on another.
  */
-public final class SiteCatalogue {
+final class SiteCatalogue {
   private static final Logger LOG = LoggerFactory.getLogger(SiteCatalogue.class);
 
   /** Of all columns' names, so that the message fits into one frame. */

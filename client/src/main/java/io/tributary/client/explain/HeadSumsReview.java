@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** Tells a steward what leaves the site in the exchanges that solve a head. */
-public final class HeadSumsReview {
+final class HeadSumsReview {
   static final String NO_NOISE =
       "The sums have no noise, so targeted or repeated queries can reveal a single record.";
 

@@ -44,7 +44,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The figures and sentences that a job's live page and its report share. */
-public final class JobFigures {
+final class JobFigures {
   private static final Map<String, String> CSV_HEADS =
       Map.of(
           "last error",

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Sends base models to the sites that lack them. A file is read only when a site asks for it, so
  * never in a round of sites that have it. Confined to the owner's thread.
  */
-public final class BaseSender {
+final class BaseSender {
   private static final Logger LOG = LoggerFactory.getLogger(BaseSender.class);
   private static final int MAX_MANIFESTS = 8;
 

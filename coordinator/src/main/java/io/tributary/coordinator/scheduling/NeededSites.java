@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  * Decides whether a job that has its quorum waits for further sites, and says why. Confined to the
  * owner's thread.
  */
-public final class NeededSites {
+final class NeededSites {
   /** Stewards take days. It counts from the submission, so that no restart prolongs it. */
   private static final Duration PATIENCE = Duration.ofDays(7);
 

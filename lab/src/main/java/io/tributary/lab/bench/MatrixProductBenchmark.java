@@ -6,7 +6,7 @@ import org.nd4j.linalg.api.ops.DynamicCustomOp;
 import org.nd4j.linalg.factory.Nd4j;
 
 /** The machine's own limit: a large square matrix product by the same op that the model uses. */
-public final class MatrixProductBenchmark implements AutoCloseable {
+final class MatrixProductBenchmark implements AutoCloseable {
   private static final int SIZE = 1024;
   private static final int REPEATS = 5;
 

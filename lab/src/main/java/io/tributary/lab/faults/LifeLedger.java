@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * transaction it may be killed or find the store failing. Every transaction is durable when it
  * returns, so a power cut takes nothing from it.
  */
-public final class LifeLedger implements Ledger {
+final class LifeLedger implements Ledger {
   /** What may happen around a transaction. */
   public interface Faults {
     /** Before it: may end the process, or throw a {@code LedgerException}. */

@@ -14,7 +14,7 @@ import java.util.List;
  * <p>Prompt p owns the engine's sequences from p · width on. Texts of several prompts do not touch
  * each other.
  */
-public final class BeamSearch {
+final class BeamSearch {
   private final DecodingEngine engine;
   private final TokenText vocabulary;
   private final GenerationSettings settings;

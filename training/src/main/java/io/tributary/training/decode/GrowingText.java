@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One text while it grows: its tokens, its bytes, and whether it has ended. */
-public final class GrowingText {
+final class GrowingText {
   private final TokenText vocabulary;
   private final TokenText.Reader reader;
   private final GenerationSettings settings;

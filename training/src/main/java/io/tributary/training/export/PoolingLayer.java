@@ -25,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
  * activation, and the classifier undoes that.
  */
 @NullMarked
-public final class PoolingLayer {
+final class PoolingLayer {
   /** The key of {@code config.json} by which such an export is known again. */
   static final String MARK = "tributary_pooling";
 

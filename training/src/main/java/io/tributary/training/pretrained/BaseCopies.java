@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * their {@link SourceFiles#stamp}. That saves only the reading of the source: every process still
  * verifies the cached file before it uses it.
  */
-public final class BaseCopies {
+final class BaseCopies {
   static final String NO_DIGEST = "0".repeat(64);
 
   /** By their sources' fingerprints: a sweep resolves one model many times. */

@@ -19,7 +19,7 @@ import java.util.Optional;
  * layout of the sentence-transformers library. A layer with an activation is another thing, and is
  * left where it is.
  */
-public final class ClassifierFiles {
+final class ClassifierFiles {
   private static final String SETTINGS = "config.json";
   private static final String IDENTITY = "torch.nn.modules.linear.Identity";
 

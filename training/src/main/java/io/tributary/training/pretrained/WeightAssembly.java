@@ -23,7 +23,7 @@ import java.util.Set;
  * <p>A rehearsal goes the same way and checks names, shapes and types without a vector: sizes that
  * a configuration only claims must not cost the memory of a model that is not there.
  */
-public final class WeightAssembly implements TensorMapping {
+final class WeightAssembly implements TensorMapping {
   private final TensorFile source;
   private final Layout layout;
   private final float[] weights;

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /** Names the images that show nothing, of which a model would still learn or predict a label. */
 @NullMarked
-public final class BlankImages {
+final class BlankImages {
   private static final Logger LOG = LoggerFactory.getLogger(BlankImages.class);
 
   private final Set<String> logged = new HashSet<>(); // guarded by this

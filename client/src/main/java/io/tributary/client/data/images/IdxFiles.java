@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** MNIST's format: many small images in one file, and their labels in another beside it. */
 @NullMarked
-public final class IdxFiles {
+final class IdxFiles {
   private static final Pattern OF_LABELS = Pattern.compile("(?s).*labels[-.]idx1-ubyte(\\.gz)?");
 
   private IdxFiles() {}

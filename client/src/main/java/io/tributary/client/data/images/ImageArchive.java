@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * reads it, and never from elsewhere.
  */
 @NullMarked
-public final class ImageArchive {
+final class ImageArchive {
   private ImageArchive() {}
 
   /** Writes lists of images with the content of their files. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** Notices what published data sets keep beside their training images: test images and masks. */
 @NullMarked
-public final class ImageLayout {
+final class ImageLayout {
   private static final Pattern MASK =
       word("masks?|seg|segmentations?|gt|ground.?truth|annotations?|label.?maps?");
 

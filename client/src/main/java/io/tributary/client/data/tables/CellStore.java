@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** Rows of four-byte cells. Those beyond a share of the heap lie in a {@link TemporaryFile}. */
-public final class CellStore {
+final class CellStore {
   private static final int MAX_BLOCK_ROWS = 1_024;
   private static final int MAX_BLOCK_CELLS = 1 << 16;
 

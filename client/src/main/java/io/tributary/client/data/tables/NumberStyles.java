@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * The style of the numbers in each column of each file of a table, found while the table is first
  * read.
  */
-public final class NumberStyles {
+final class NumberStyles {
   private final TableFiles files;
   private final Map<Path, NumberStyle[]> styles = new HashMap<>();
   private final Map<Integer, Example> doubts = new HashMap<>();

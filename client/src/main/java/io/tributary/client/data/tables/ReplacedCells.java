@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reports the cells that a job replaces, in one warning for all columns: most tables have some. */
-public final class ReplacedCells {
+final class ReplacedCells {
   private static final int MAX_NAMED_COLUMNS = 10;
 
   private ReplacedCells() {}

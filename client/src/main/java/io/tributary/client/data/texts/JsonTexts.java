@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Finds the text of a JSON object, and its label, labels, spans or tags. */
-public final class JsonTexts {
+final class JsonTexts {
   private JsonTexts() {}
 
   /** The keys of text and label that a source names. */

@@ -8,7 +8,7 @@ import java.util.List;
  * A row of tokens with the tokenizer's begin token before each text. It is a view, because jobs
  * with and without that token share one row.
  */
-public final class PrefixedTokens implements TokenRow {
+final class PrefixedTokens implements TokenRow {
   private final TokenRow plain;
   private final int[] prefix;
   private final long[] starts;

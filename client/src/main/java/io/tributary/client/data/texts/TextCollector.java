@@ -36,7 +36,7 @@ import java.util.function.UnaryOperator;
  * Gathers texts into a {@link TextStore}, whatever shape they come in: checks each, maps its label,
  * counts, and keeps the bounds. What cannot be used is reported and left out.
  */
-public final class TextCollector {
+final class TextCollector {
 
   private static final int PIECE_CHARS = 8 * 1024;
 

@@ -12,7 +12,7 @@ import java.util.List;
  * A site's texts as a tokenizer's tokens. Each text is followed by the tokenizer's end token, if it
  * has one, so that a window over two texts shows where one ends.
  */
-public final class TextEncoder implements TokenRow {
+final class TextEncoder implements TokenRow {
   /** Characters encoded at once; a longer text is cut after a line or word near here. */
   private static final int PIECE = 1 << 20;
 

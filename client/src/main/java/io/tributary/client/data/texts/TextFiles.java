@@ -26,7 +26,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Finds the texts and labels of a file: the whole file, or some columns of each of its rows. */
-public final class TextFiles {
+final class TextFiles {
   private final TextCollector into;
   private final DataSource source;
   private final RowReader rows;

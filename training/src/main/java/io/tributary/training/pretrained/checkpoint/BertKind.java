@@ -20,7 +20,7 @@ import java.util.Map;
  * <p>RoBERTa, XLM-R, CamemBERT and DistilBERT have the same blocks. Their heads are {@code
  * StoredHeads}.
  */
-public final class BertKind implements ModelKind {
+final class BertKind implements ModelKind {
   static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu", FeedForwardRules.Kind.GELU_ERF,

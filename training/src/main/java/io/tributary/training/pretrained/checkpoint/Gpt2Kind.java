@@ -15,7 +15,7 @@ import java.util.Map;
  * GPT-2 (Radford et al., 2019), which our default decoder is: its matrices are stored (in, out),
  * and its queries, keys and values are one already.
  */
-public final class Gpt2Kind implements ModelKind {
+final class Gpt2Kind implements ModelKind {
   private static final Map<String, FeedForwardRules.Kind> ACTIVATIONS =
       Map.of(
           "gelu_new", FeedForwardRules.Kind.GELU,

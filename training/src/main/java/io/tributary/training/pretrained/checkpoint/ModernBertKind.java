@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
  * layers.
  */
 @NullMarked
-public final class ModernBertKind implements ModelKind {
+final class ModernBertKind implements ModelKind {
   private static final String GLOBAL = "full_attention";
   private static final String LOCAL = "sliding_attention";
 

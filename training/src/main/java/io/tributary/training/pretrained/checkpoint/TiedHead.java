@@ -8,7 +8,7 @@ import java.util.Arrays;
  * Makes a checkpoint that says "tied" true to its tensors: it may hold a different head all the
  * same, or hold the tied matrix only as the head.
  */
-public final class TiedHead {
+final class TiedHead {
   static final String KEY = "tie_word_embeddings";
   private static final int PIECE = 1 << 16;
 
