@@ -50,9 +50,6 @@ public final class ProcessTrainer implements LocalTrainer {
   /** The version of the protocol. */
   static final int VERSION = 1;
 
-  /** What stands before the reason for which a process refuses. */
-  static final String SAYS = "this site's trainer says: ";
-
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTrainer.class);
   private static final long TICK_MILLIS = 20;
   private static final long MEMORY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -534,7 +531,7 @@ public final class ProcessTrainer implements LocalTrainer {
       ChildMessage answer = child.hear(TICK_MILLIS);
       if (answer != null) {
         if (answer.refused() != null) {
-          throw new TaskRefusedException(SAYS + answer.refused().reason());
+          throw ChildRefusal.of(answer.refused().reason());
         }
         if (part.apply(answer) == null) {
           throw new BrokenProtocolException("it said " + answer + " in place of " + key);

@@ -149,7 +149,7 @@ public final class TorchTrainer implements LocalTrainer {
     try {
       return process(rules, device, 1, Path.of(System.getProperty("java.io.tmpdir"))).greeting();
     } catch (TaskRefusedException e) {
-      throw failed(e.getMessage().replace(ProcessTrainer.SAYS, ""), e);
+      throw failed(ChildRefusal.words(e), e);
     }
   }
 

@@ -2,7 +2,6 @@ package io.tributary.client.process;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.system.NativeFailure;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /**
@@ -21,10 +20,7 @@ public record TrialResult(boolean passed, String words) {
     } catch (LinkageError e) {
       return new TrialResult(false, NativeFailure.explain(e));
     } catch (Exception e) {
-      return new TrialResult(
-          false,
-          OneLine.of(Objects.toString(e.getMessage(), e.toString()))
-              .replace(ProcessTrainer.SAYS, ""));
+      return new TrialResult(false, OneLine.of(ChildRefusal.words(e)));
     }
   }
 

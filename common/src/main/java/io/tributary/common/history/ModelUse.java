@@ -24,38 +24,47 @@ public final class ModelUse {
    * @param reading the options that say how new data is read, each after a space
    */
   public static String command(ModelConfig config, Path models, String reading) {
-    String model = " --model " + OperatingSystem.current().quote(models.toString());
+    return computing(config, models, reading).orElse(SHOW + option(models));
+  }
+
+  private static String option(Path models) {
+    return " --model " + OperatingSystem.current().quote(models.toString());
+  }
+
+  /** Empty if only other programs can compute it. */
+  private static Optional<String> computing(ModelConfig config, Path models, String reading) {
+    String model = option(models);
     if (Objective.of(config) == Objective.TOKEN_CLASSIFICATION) {
-      return "predict" + model + " --data new.txt";
+      return Optional.of("predict" + model + " --data new.txt");
     }
     if (config instanceof TableConfig
         || (config instanceof TextModelConfig text && !text.head().languageModel())) {
-      return "predict"
-          + model
-          + reading
-          + " --data "
-          + (VisionRules.of(config).isPresent()
-                  || (config instanceof TableConfig table && table.image() != null)
-              ? "IMAGES"
-              : "new.csv")
-          + " --out answers.csv";
+      return Optional.of(
+          "predict"
+              + model
+              + reading
+              + " --data "
+              + (VisionRules.of(config).isPresent()
+                      || (config instanceof TableConfig table && table.image() != null)
+                  ? "IMAGES"
+                  : "new.csv")
+              + " --out answers.csv");
     }
     if (config instanceof TextModelConfig text
         && text.base() != null
         && (text.base().chatFormat() != null
             || Objective.of(text) == Objective.INFILLING
             || hasLearnedAnswers(models))) {
-      return "generate" + model + " --chat";
+      return Optional.of("generate" + model + " --chat");
     }
     return speaks(config, models)
-        ? "generate" + model + " --prompt \"To be, or not\""
-        : SHOW + model;
+        ? Optional.of("generate" + model + " --prompt \"To be, or not\"")
+        : Optional.empty();
   }
 
   /** Returns the command that serves it, unless only other programs can compute it. */
   public static Optional<String> serve(ModelConfig config, Path models) {
-    return Optional.of("serve --model " + OperatingSystem.current().quote(models.toString()))
-        .filter(any -> !command(config, models, "").startsWith(SHOW));
+    return computing(config, models, "").map(_ -> "serve" + option(models));
   }
 
   /** A base without a chat template learns conversations in a plain format. */

@@ -74,9 +74,9 @@ final class AnalysisJob {
     }
     Set<String> names = new HashSet<>();
     for (AnalysisRules.Variable variable : rules.variables()) {
-      require(
-          names.add(variable.name()),
-          "analysis names the column " + variable.name() + " twice: name each once");
+      if (!names.add(variable.name())) {
+        throw new AnalysisRules.RepeatedColumn(variable.name());
+      }
     }
     Checks.range(
         "the number of sums of this analysis",

@@ -557,4 +557,13 @@ public record AnalysisRules(
           proportionalHazardsTest);
     }
   }
+
+  /** An analysis has one column in two places. */
+  public static final class RepeatedColumn extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    public RepeatedColumn(String name) {
+      super("analysis names the column " + name + " twice: name each once");
+    }
+  }
 }

@@ -94,7 +94,7 @@ public record Draft(
       if (problems.stream()
           .map(Problem::field)
           .noneMatch(key -> key != null && key.contains(".") && error.contains(key))) {
-        problems.add(FieldBlame.of(error, fields, whole));
+        problems.add(FieldBlame.of(e, fields, whole));
       }
     }
     return new Draft(new FormYaml(stated).text(), fetches, problems);

@@ -1,12 +1,17 @@
 package io.tributary.coordinator.form;
 
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.model.AnalysisRules;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Finds the field that an error of the job reader is about, and puts labels in place of keys. */
+/**
+ * Finds the field of the key, column or line that an error names, and puts labels in place of keys.
+ */
 final class FieldBlame {
   private static final Pattern PLACE = Pattern.compile("^" + Draft.SOURCE + "(?: line (\\d+))?: ");
   private static final Pattern COLUMN = Pattern.compile("^column (.+?): ");
@@ -19,8 +24,12 @@ final class FieldBlame {
 
   private FieldBlame() {}
 
-  static Draft.Problem of(String error, List<Field> fields, FormYaml yaml) {
-    String first = error.lines().findFirst().orElse(""); // the others quote the YAML
+  static Draft.Problem of(UserErrorException error, List<Field> fields, FormYaml yaml) {
+    String first =
+        String.valueOf(error.getMessage())
+            .lines()
+            .findFirst()
+            .orElse(""); // the others quote the YAML
     String message = PLACE.matcher(first).replaceFirst("");
     Optional<Field> blamed =
         KEY.matcher(message)
@@ -31,7 +40,9 @@ final class FieldBlame {
                 fields.stream()
                     .filter(field ->
                         field.type() == Field.Type.COLUMNS
-                            && message.startsWith("analysis names the column"))
+                            && Stream.<Throwable>iterate(
+                                    error, Objects::nonNull, Throwable::getCause)
+                                .anyMatch(AnalysisRules.RepeatedColumn.class::isInstance))
                     .findFirst())
             .or(() -> ofColumn(message, fields, yaml))
             .or(() ->

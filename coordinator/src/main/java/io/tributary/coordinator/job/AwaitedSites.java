@@ -9,6 +9,7 @@ import io.tributary.coordinator.round.SiteState;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -217,7 +218,9 @@ public final class AwaitedSites {
   public boolean awaitsAnswer(SiteName site, TaskId task) {
     return job.open()
         .filter(phase -> phase.owns(task) && phase.isOpen(site, task))
-        .filter(phase -> phase.state().tasks().get(site).state() instanceof SiteState.Offered)
+        .filter(phase ->
+            Objects.requireNonNull(phase.state().tasks().get(site)).state()
+                instanceof SiteState.Offered)
         .isPresent();
   }
 

@@ -76,7 +76,8 @@ final class ClassFigures {
       rows.add(row);
     }
     String threshold =
-        kept.map(round -> round.recorded().scores().threshold())
+        kept.map(round -> round.recorded().scores())
+            .map(scores -> scores.threshold())
             .map(fitted -> ", at the fitted threshold " + fitted)
             .orElse("");
     return List.of(new Sheet.Table("Scores by class" + threshold, heads, rows));

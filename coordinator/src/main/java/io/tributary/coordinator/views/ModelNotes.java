@@ -137,7 +137,8 @@ public final class ModelNotes {
     if (newHead || (file.history().jobs().size() < 2 && !Trait.KEEPS_CLASSES.holdsFor(spec))) {
       return Optional.empty();
     }
-    return RunResult.of(spec, JobViews.records(ledger, job)).changeUntil(file.weights());
+    return Optional.ofNullable(file.weights())
+        .flatMap(RunResult.of(spec, JobViews.records(ledger, job))::changeUntil);
   }
 
   private List<String> sitesThatSay(JobRow job, Predicate<StoredRemarks.Remark> said) {

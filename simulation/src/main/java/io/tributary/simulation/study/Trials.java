@@ -215,7 +215,11 @@ public record Trials(String name, List<Trial> runs) {
               .map(round ->
                   new Sheet.Point(
                       round,
-                      curves.stream().mapToDouble(curve -> curve.get(round)).sum() / curves.size(),
+                      curves.stream()
+                              .map(curve -> curve.get(round))
+                              .mapToDouble(Double::doubleValue)
+                              .sum()
+                          / curves.size(),
                       true))
               .toList();
       if (!points.isEmpty() && lines.size() < Sheet.Chart.MOST_LINES) {

@@ -171,8 +171,10 @@ public final class DataReader {
     }
     return "data path "
         + source.path()
-        + (Files.isDirectory(SourceKeys.location(source)) ? " holds no text" : " is empty")
-        + " (files whose names start with a dot are left out): put texts there, as "
+        + (Files.isDirectory(SourceKeys.location(source))
+            ? " holds no text (files whose names start with a dot are left out)"
+            : " is empty, or has at most a header")
+        + ": put texts there, as "
         + source.format();
   }
 

@@ -401,7 +401,8 @@ public final class TextCorpus {
                       option,
                       option.equals("--text")
                           ? ", or for conversations by --prompt-column and --completion-column"
-                          : ". To learn written answers, name --prompt-column and --completion-column"));
+                          : ". To learn written answers, name --prompt-column and --completion-column"),
+              new MissingColumn(file.toString(), column, DataErrors.shown(found.names())));
       throw option.equals("--text")
           ? lacking.about(UserErrorException.Topic.NO_TEXT_COLUMN)
           : lacking;
@@ -430,8 +431,17 @@ public final class TextCorpus {
             .toList();
     if (!others.isEmpty()) {
       throw usage(
-          "%s has the labels %s but the job's data.classes are %s: add them there, or map them by data.labels in the file of --config"
+          "%s has the labels %s but the job's data.classes are %s: correct or remove those records, map the labels by data.labels in the file of --config, or add them before training"
               .formatted(part, DataErrors.shown(others), DataErrors.shown(classes)));
+    }
+  }
+
+  /** The cause of an error about a column that an option names. */
+  public static final class MissingColumn extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private MissingColumn(String file, String column, String others) {
+      super("%s has no column %s: rename one of its columns (%s)".formatted(file, column, others));
     }
   }
 }

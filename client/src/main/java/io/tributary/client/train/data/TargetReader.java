@@ -113,7 +113,7 @@ public final class TargetReader {
     List<String> unknown = unknown(labels);
     if (!unknown.isEmpty()) {
       return new Target.Unfit(
-          "have labels that are not among the job's data.classes %s: add them there, or map them by the site's data.labels"
+          "have labels that are not among the job's data.classes %s: correct or remove those records, map the labels by the site's data.labels, or add them before training"
               .formatted(classes),
           unknown);
     }
@@ -150,7 +150,7 @@ public final class TargetReader {
     List<String> unknown = unknown(entities.stream().map(Span::label).toList());
     if (!unknown.isEmpty()) {
       return new Target.Unfit(
-          "have tags or entity types beside the job's %s: add them there, or map them by the site's data.labels, to O if they do not count"
+          "have tags or entity types beside the job's %s: map them by the site's data.labels, to O if they do not count, or add them before training"
               .formatted(names()),
           unknown);
     }

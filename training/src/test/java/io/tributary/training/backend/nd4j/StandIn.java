@@ -11,6 +11,7 @@ import java.util.stream.Stream;
  * The counters and settings of {@code lab/cuda/stand-in}. Tests that need it have names that end in
  * Rehearsal, and only {@code lab/cuda/rehearse} runs them.
  */
+@SuppressWarnings("restricted")
 enum StandIn {
   CAPACITY_BYTES,
   SKIP_ARITHMETIC,
