@@ -156,7 +156,7 @@
             </goals>
             <configuration>
               <outputDirectory>${project.basedir}/../cli/target/tributary/lab</outputDirectory>
-              <overwrite>true</overwrite>
+              <changeDetection>always</changeDetection>
               <resources>
                 <resource>
                   <directory>${project.basedir}</directory>
