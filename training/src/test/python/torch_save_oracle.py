@@ -36,7 +36,7 @@ def write_tensors() -> None:
         mask=cube > 0,
     )
     for name, options in FORMATS.items():
-        torch.save(state, OUT / f"{name}.bin", **options)
+        torch.save(state, OUT / f"{name}.bin")
     expected = {
         name: {"shape": list(each.shape), "values": each.float().flatten().tolist() if each.is_floating_point() else None}
         for name, each in torch.load(OUT / "zip.bin").items()
@@ -60,10 +60,10 @@ def write_models() -> None:
         "initializer_range": 0.5,
     }
 
-    def save(name: str, state: dict[str, torch.Tensor], config: dict[str, object], **options: bool) -> Path:
+    def save(name: str, state: dict[str, torch.Tensor], config: dict[str, object]) -> Path:
         directory = OUT / name
         directory.mkdir()
-        torch.save(state, directory / "pytorch_model.bin", **options)
+        torch.save(state, directory / "pytorch_model.bin")
         (directory / "config.json").write_text(json.dumps(config))
         (directory / "vocab.txt").write_text("[PAD]\n[UNK]\n[CLS]\n[SEP]\n[MASK]\nals\nALS\n##o\nno\n")
         return directory
@@ -78,8 +78,11 @@ def write_models() -> None:
         )
         for name, each in transformers.BertForPreTraining(transformers.BertConfig(**sizes)).state_dict().items()
     }
-    bert = save("bert", converted, sizes, _use_new_zipfile_serialization=False)
-    model = transformers.BertForMaskedLM.from_pretrained(bert, weights_only=False)  # or PyTorch refuses that format
+    bert = save("bert", converted, sizes)
+    model = transformers.BertForMaskedLM.from_pretrained(bert)
+    # We get the same tensors in the format before PyTorch 1.6, which transformers does not read.
+    (bert / "pytorch_model.bin").unlink()
+    torch.save(converted, bert / "pytorch_model.bin", _use_new_zipfile_serialization=False)
     expected = {"bert": logits(model), "ids": transformers.BertTokenizer.from_pretrained(bert)("ALS also")["input_ids"]}
 
     tuned = peft.get_peft_model(model, peft.LoraConfig(r=2, target_modules=["query"], init_lora_weights=False))
