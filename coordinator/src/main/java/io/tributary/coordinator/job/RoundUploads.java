@@ -47,7 +47,7 @@ final class RoundUploads {
   private final OpenRound round;
   private final Map<SiteName, Offered> offered = new HashMap<>();
 
-  /** Whose commits are under way: each may still become a row in the ledger. */
+  /** The sites whose updates are being stored, and so may still enter the ledger. */
   private final Set<SiteName> committing = new HashSet<>();
 
   private final Queue<UploadRow> committedRows = new ArrayDeque<>(); // read, and not taken yet
