@@ -36,7 +36,7 @@ def write_tensors() -> None:
         mask=cube > 0,
     )
     for name, options in FORMATS.items():
-        torch.save(state, OUT / f"{name}.bin")
+        torch.save(state, OUT / f"{name}.bin", **options)
     expected = {
         name: {"shape": list(each.shape), "values": each.float().flatten().tolist() if each.is_floating_point() else None}
         for name, each in torch.load(OUT / "zip.bin").items()
