@@ -20,7 +20,6 @@ import io.tributary.client.predict.AskedModel;
 import io.tributary.client.predict.RowPredictor;
 import io.tributary.client.scoring.FittedScores;
 import io.tributary.client.scoring.Subgroups;
-import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.scoring.TestScores;
 import io.tributary.client.sources.JobCorpus;
 import io.tributary.client.train.data.Datasets;
@@ -149,10 +148,9 @@ final class EvaluateCommand extends Verb {
         config instanceof TextModelConfig || (text == null && label == null),
         "--text and --label are for texts, but the model reads a table or images: leave them out. A site's file, named by --config, can rename columns");
     TestScores scores =
-        TestAdvice.forTrainedModel(() ->
-            config instanceof TextModelConfig
-                ? onTexts(asked)
-                : config instanceof TableConfig table ? onRows(asked, table) : ofAnalysis(asked));
+        config instanceof TextModelConfig
+            ? onTexts(asked)
+            : config instanceof TableConfig table ? onRows(asked, table) : ofAnalysis(asked);
     LiveLine.finish();
     Map<String, Object> json = scores.fields();
     if (!samples.isEmpty()) {

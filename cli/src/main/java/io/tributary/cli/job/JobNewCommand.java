@@ -46,7 +46,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -326,13 +325,10 @@ final class JobNewCommand extends Verb {
   private static void requireValid(String job) {
     boolean fineTunes =
         UnresolvedJob.of(job.getBytes(StandardCharsets.UTF_8), Draft.SOURCE).isPresent();
-    List<Draft.Problem> problems =
-        Draft.ofYaml(
-                fineTunes ? DraftText.with(job, Map.of("model.from", "the-model")) : job, Set.of())
-            .problems();
-    if (!problems.isEmpty()) {
-      throw UserErrorException.usage(
-          "--set does not fit " + problems.get(0).message().replaceFirst(" line \\d+:", ":"));
+    try {
+      Draft.check(fineTunes ? DraftText.with(job, Map.of("model.from", "the-model")) : job);
+    } catch (UserErrorException e) {
+      throw UserErrorException.usage("--set does not fit the job: " + e.withoutFile().what(), e);
     }
   }
 

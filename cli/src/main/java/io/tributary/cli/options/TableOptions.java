@@ -20,7 +20,7 @@ public final class TableOptions {
       names = "--config",
       paramLabel = "SITE.yaml",
       description =
-          "A site file that maps the data's column names, categories and units to the job's. Default: no mapping.")
+          "The site's file, which maps the data's column names, categories and units to the job's. Default: no mapping.")
   public Path config;
 
   @Option(

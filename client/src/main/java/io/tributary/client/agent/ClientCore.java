@@ -89,18 +89,6 @@ public final class ClientCore {
   private static final long CHECK_INTERVAL_MILLIS = 1_000;
   private static final long LOG_PATIENCE_MILLIS = 3_000;
 
-  /**
-   * What {@link io.tributary.common.tls.TlsFailure} says when a certificate is at fault: refusals
-   * on the wire carry a code, but what fails inside TLS has that line only. The tests hold these
-   * words together with real handshakes. A phrase missed means that the site goes on trying.
-   */
-  private static final List<String> CERTIFICATE_PHRASES =
-      List.of(
-          ": its certificate ", // this site refused the coordinator
-          " refused this site's certificate ",
-          " says that this site's certificate ",
-          " demands a certificate,");
-
   private final SiteSetup setup;
   private final ClientPorts ports;
   private final ClientStorage storage;
@@ -362,7 +350,7 @@ public final class ClientCore {
     // Once a connection has opened, this site's files are good: a wrong answer later is another
     // one's mistake for a while, a renewed certificate or another server at that address.
     if (failure instanceof WireConnectException explained
-        && isPermanent(explained)
+        && !explained.mayPass()
         && (!everOpened || explained.isRevoked())) {
       end(
           new AgentEnding(
@@ -371,15 +359,6 @@ public final class ClientCore {
       return;
     }
     retry(failure.getMessage());
-  }
-
-  /**
-   * Whether a connection that never opened is not worth trying again: a network or a coordinator
-   * that is down is, for ever; a certificate or a version that an operator must change is not.
-   */
-  static boolean isPermanent(WireConnectException failure) {
-    String message = failure.getMessage();
-    return !failure.mayPass() || CERTIFICATE_PHRASES.stream().anyMatch(message::contains);
   }
 
   private void retry(String reason) {

@@ -27,19 +27,4 @@ public final class TestAdvice {
           : e;
     }
   }
-
-  /** A trained model has no job and no site, so their settings go by other names. */
-  public static <T, E extends Exception> T forTrainedModel(Reading<T, E> reading) throws E {
-    try {
-      return reading.read();
-    } catch (UserErrorException e) {
-      throw new UserErrorException(
-          e.kind(),
-          String.valueOf(e.getMessage())
-              .replace("the job's data.classes", "the model's classes")
-              .replace("the site's data.labels", "data.labels in the file of --config")
-              .replace("the site's file", "the file of --config"),
-          e);
-    }
-  }
 }

@@ -67,7 +67,7 @@ final class ConnectFailureTest {
               "127.0.0.1",
               foreign.port());
 
-      assertThat(ClientCore.isPermanent(failure)).as(failure.getMessage()).isTrue();
+      assertThat(failure.mayPass()).as(failure.getMessage()).isFalse();
     }
   }
 
@@ -85,7 +85,7 @@ final class ConnectFailureTest {
               coordinator.port());
 
       // Where loopback has one address only, nothing listens there: that is not permanent.
-      assertThat(ClientCore.isPermanent(failure))
+      assertThat(!failure.mayPass())
           .as(failure.getMessage())
           .isEqualTo(!failure.getMessage().contains("nothing accepts connections"));
     }
@@ -103,7 +103,7 @@ final class ConnectFailureTest {
               "127.0.0.1",
               coordinator.port());
 
-      assertThat(ClientCore.isPermanent(failure)).as(failure.getMessage()).isTrue();
+      assertThat(failure.mayPass()).as(failure.getMessage()).isFalse();
     }
   }
 
@@ -117,7 +117,7 @@ final class ConnectFailureTest {
     WireConnectException failure =
         connect(ours.siteTrusting("north", ours.root()), provider, "north", "127.0.0.1", port);
 
-    assertThat(ClientCore.isPermanent(failure)).as(failure.getMessage()).isFalse();
+    assertThat(failure.mayPass()).as(failure.getMessage()).isTrue();
   }
 
   @ParameterizedTest
@@ -134,11 +134,11 @@ final class ConnectFailureTest {
 
       // The alert may be lost to a reset; then the coordinator's log says why, and the site
       // retries.
-      assertThat(ClientCore.isPermanent(failure))
+      assertThat(!failure.mayPass())
           .as(failure.getMessage())
-          .isEqualTo(failure.getMessage().contains("refused this site's certificate"));
+          .isEqualTo(failure.getMessage().contains("refused your certificate"));
       assertThat(failure.getMessage())
-          .containsAnyOf("refused this site's certificate", "closed the connection");
+          .containsAnyOf("refused your certificate", "closed the connection");
     }
   }
 }

@@ -266,7 +266,8 @@ final class ConfigFaults {
   private UserErrorException fault(Optional<Position> position, String what, Throwable cause) {
     StringBuilder message = new StringBuilder(source);
     position.ifPresent(at -> message.append(" line ").append(at.line + 1));
-    message.append(": ").append(OneLine.of(withoutPassword(what), MAX_MESSAGE_CHARACTERS));
+    int start = message.append(": ").length();
+    message.append(OneLine.of(withoutPassword(what), MAX_MESSAGE_CHARACTERS));
     if (yaml != null && position.isPresent()) {
       Position at = position.get();
       IntStream.of(at.line, Math.max(0, at.line - 1))
@@ -283,7 +284,9 @@ final class ConfigFaults {
       message.append('\n').append(" ".repeat(number.length())).append(" | ");
       message.append(" ".repeat(at.column - from)).append('^');
     }
-    return new UserErrorException(UserErrorException.Kind.USAGE, message.toString(), cause);
+    String bare = message.substring(start).lines().findFirst().orElse("");
+    return UserErrorException.usage(message.toString(), cause)
+        .at(new UserErrorException.InFile(position.map(at -> at.line + 1).orElse(null), bare));
   }
 
   /**

@@ -217,7 +217,7 @@ public final class ConfigReader {
     try {
       return reading.apply(keys);
     } catch (IllegalArgumentException e) {
-      throw usage(source + ": " + e.getMessage(), e);
+      throw UserErrorException.inFile(source, String.valueOf(e.getMessage()), e);
     }
   }
 

@@ -43,7 +43,15 @@ public final class UserErrorException extends RuntimeException {
     OTHER_SIMULATION
   }
 
+  /**
+   * What is wrong with a file, apart from where.
+   *
+   * @param line from 1; null if it is about no one line
+   */
+  public record InFile(@Nullable Integer line, String what) {}
+
   private final Kind kind;
+  private transient @Nullable InFile inFile;
   private @Nullable Topic topic;
 
   /** Makes an error with a message that is printed alone. */
@@ -85,6 +93,23 @@ public final class UserErrorException extends RuntimeException {
   /** The same with a cause. */
   public static UserErrorException refused(String message, Throwable cause) {
     return new UserErrorException(Kind.REFUSED, message, cause);
+  }
+
+  /** Makes an error of kind {@link Kind#USAGE} about a whole file. */
+  public static UserErrorException inFile(String file, String what, @Nullable Throwable cause) {
+    return usage(file + ": " + what, cause).at(new InFile(null, what));
+  }
+
+  UserErrorException at(InFile place) {
+    inFile = place;
+    return this;
+  }
+
+  /**
+   * Returns the error without the file's name and its quoted line, for a reader who sees no file.
+   */
+  public InFile withoutFile() {
+    return inFile == null ? new InFile(null, String.valueOf(getMessage())) : inFile;
   }
 
   /** Gives a new error its topic. */

@@ -46,12 +46,25 @@ public record Label(
   /** The label as a column of a table; a row without it is left out. */
   public Feature column() {
     Checks.required("data.label.name", name);
-    return Feature.builder()
-        .name(name)
-        .range(range)
-        .mean(mean)
-        .deviation(deviation)
-        .values(classes)
-        .build();
+    try {
+      return Feature.builder()
+          .name(name)
+          .range(range)
+          .mean(mean)
+          .deviation(deviation)
+          .values(classes)
+          .build();
+    } catch (IllegalArgumentException e) {
+      throw new Unfit(e);
+    }
+  }
+
+  /** The label's classes or scaling are wrong. */
+  public static final class Unfit extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    Unfit(IllegalArgumentException cause) {
+      super(cause.getMessage(), cause);
+    }
   }
 }

@@ -107,7 +107,7 @@ public record StatedJob(
         return FineTuningResolver.resolve(this, sites);
       }
     } catch (IllegalArgumentException e) {
-      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
+      throw UserErrorException.inFile(source, String.valueOf(e.getMessage()), e);
     }
     ObjectNode job = keys.deepCopy();
     if (!isCopy()) {

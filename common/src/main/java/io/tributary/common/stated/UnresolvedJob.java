@@ -41,7 +41,7 @@ public final class UnresolvedJob {
     try {
       TaskKeys.expandEntities(keys);
     } catch (IllegalArgumentException e) {
-      throw UserErrorException.usage(source + ": " + e.getMessage(), e);
+      throw UserErrorException.inFile(source, String.valueOf(e.getMessage()), e);
     }
     JsonNode data = keys.path("data");
     JsonNode names =
@@ -133,7 +133,7 @@ public final class UnresolvedJob {
 
   /** An error in this job. */
   public UserErrorException refused(String why) {
-    return UserErrorException.usage(source + ": " + why);
+    return UserErrorException.inFile(source, why, null);
   }
 
   /** The tokens that {@code model.tuning.tokens} names by their text. */

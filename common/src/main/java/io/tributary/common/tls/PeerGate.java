@@ -29,8 +29,13 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
    * The peer was refused, or refused us; the channel is closing.
    *
    * @param reason one line for the log or the user
+   * @param ofCertificate whether a certificate is at fault, so that trying again will not help
    */
-  public record Refused(String reason) {}
+  public record Refused(String reason, boolean ofCertificate) {
+    public Refused(String reason) {
+      this(reason, false);
+    }
+  }
 
   private enum State {
     HANDSHAKING,
@@ -91,7 +96,7 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
       if (done.isSuccess()) {
         examine(ctx);
       } else {
-        refuse(ctx, TlsFailure.explain(done.cause(), self, peer(ctx)));
+        refuse(ctx, done.cause());
       }
     }
   }
@@ -112,14 +117,14 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
     if (state == State.OPEN && !isTls && !isLateRefusal()) {
       ctx.fireExceptionCaught(cause);
     } else if (state != State.REFUSED) {
-      refuse(ctx, TlsFailure.explain(cause, self, peer(ctx)));
+      refuse(ctx, cause);
     } // else: the reason is known already; SslHandler repeats it as an exception.
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     if (state == State.OPEN && isLateRefusal()) {
-      refuse(ctx, TlsFailure.explain(new ClosedChannelException(), self, peer(ctx)));
+      refuse(ctx, new ClosedChannelException());
     }
     ctx.fireChannelInactive();
   }
@@ -137,7 +142,7 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
     String protocol = tls.applicationProtocol();
     if (!TlsContexts.PROTOCOL.equals(protocol)
         && !(takesHttp && TlsContexts.HTTP.equals(protocol))) {
-      refuse(ctx, TlsFailure.otherProtocol(protocol, self, peer(ctx)));
+      refuse(ctx, new Refused(TlsFailure.otherProtocol(protocol, self, peer(ctx))));
       return;
     }
     PeerIdentity peer;
@@ -149,16 +154,23 @@ public final class PeerGate extends ChannelInboundHandlerAdapter {
         ctx.fireUserEventTriggered(new Guest());
         return;
       }
-      refuse(ctx, TlsFailure.explain(e, self, peer(ctx)));
+      refuse(ctx, e);
       return;
     }
     state = State.OPEN;
     ctx.fireUserEventTriggered(new Opened(peer));
   }
 
-  private void refuse(ChannelHandlerContext ctx, String reason) {
+  private void refuse(ChannelHandlerContext ctx, Throwable cause) {
+    refuse(
+        ctx,
+        new Refused(
+            TlsFailure.explain(cause, self, peer(ctx)), TlsFailure.blamesCertificate(cause)));
+  }
+
+  private void refuse(ChannelHandlerContext ctx, Refused refused) {
     state = State.REFUSED;
-    ctx.fireUserEventTriggered(new Refused(reason));
+    ctx.fireUserEventTriggered(refused);
     var unused = ctx.close(); // whoever waits for the end listens to the channel's close future
   }
 

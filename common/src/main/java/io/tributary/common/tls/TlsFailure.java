@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -38,7 +39,29 @@ public final class TlsFailure {
       "the two ends have no key exchange in common; with tls.require-post-quantum both need "
           + TlsContexts.POST_QUANTUM_GROUP;
 
+  private static final String EXPIRED = "certificate_expired";
+  private static final String REQUIRED = "certificate_required";
+  private static final Set<String> REFUSED =
+      Set.of(
+          "bad_certificate",
+          "certificate_unknown",
+          "unknown_ca",
+          "unsupported_certificate",
+          "certificate_revoked",
+          "access_denied");
+
   private TlsFailure() {}
+
+  /** Whether either end has refused the other's certificate, or missed it. */
+  static boolean blamesCertificate(Throwable failure) {
+    return causes(failure).stream()
+        .anyMatch(cause ->
+            cause instanceof PeerRefusedException
+                || alert(cause)
+                    .filter(alert ->
+                        REFUSED.contains(alert) || alert.equals(EXPIRED) || alert.equals(REQUIRED))
+                    .isPresent());
+  }
 
   /**
    * Explains a failed handshake, an alert that came later, or a connection that never was.
@@ -145,9 +168,9 @@ public final class TlsFailure {
 
   private static String alertLine(String alert, CertificateRole self, String other) {
     boolean atSite = self == CertificateRole.SITE;
-    String own = atSite ? "this site's certificate" : "this coordinator's certificate";
+    String own = atSite ? "your certificate" : "this coordinator's certificate";
     return switch (alert) {
-      case "certificate_expired" ->
+      case EXPIRED ->
           "the %s says that %s has expired or is not valid yet: check both clocks, or %s"
               .formatted(
                   other,
@@ -155,14 +178,9 @@ public final class TlsFailure {
                   atSite
                       ? "issue a new one with `tributary certs issue --site NAME --force`"
                       : "renew it with `tributary certs issue --coordinator`");
-      case "certificate_required" ->
+      case REQUIRED ->
           "the " + other + " demands a certificate, and none was sent: use one of `certs issue`";
-      case "bad_certificate",
-          "certificate_unknown",
-          "unknown_ca",
-          "unsupported_certificate",
-          "certificate_revoked",
-          "access_denied" ->
+      case String _ when REFUSED.contains(alert) ->
           "the %s refused %s (alert %s): %s"
               .formatted(
                   other,

@@ -112,7 +112,12 @@ record CoordinatorGreeting(
   }
 
   @Override
-  public void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal) {
+  public void failed(
+      PeerIdentity identity,
+      String peer,
+      String reason,
+      RefusalCode refusal,
+      boolean ofCertificate) {
     strangers.add(peer, reason);
     registrar.refused(identity, peer, reason, refusal);
   }

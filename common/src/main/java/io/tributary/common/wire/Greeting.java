@@ -86,7 +86,12 @@ interface Greeting {
    * @param reason one line
    * @param refusal code of the refusal that ended it, whoever sent it; or null
    */
-  void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal);
+  void failed(
+      PeerIdentity identity,
+      String peer,
+      String reason,
+      RefusalCode refusal,
+      boolean ofCertificate);
 
   /**
    * Chooses the newest version that both sides speak.

@@ -89,10 +89,7 @@ public final class RemoteAdmin {
       } catch (CompletionException e) {
         disconnect();
         Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-        String why =
-            cause instanceof TimeoutException
-                ? "it took too long"
-                : OneLine.of(cause).replace("this site's", "your");
+        String why = cause instanceof TimeoutException ? "it took too long" : OneLine.of(cause);
         if (sent && !repeatable) {
           throw new IOException(
               why + ". The request may have arrived, so check before you repeat it", e);

@@ -82,7 +82,13 @@ record SiteGreeting(
   }
 
   @Override
-  public void failed(PeerIdentity identity, String peer, String reason, RefusalCode refusal) {
-    connected.completeExceptionally(new WireConnectException(peer + ": " + reason, refusal));
+  public void failed(
+      PeerIdentity identity,
+      String peer,
+      String reason,
+      RefusalCode refusal,
+      boolean ofCertificate) {
+    connected.completeExceptionally(
+        new WireConnectException(peer + ": " + reason, refusal, ofCertificate));
   }
 }

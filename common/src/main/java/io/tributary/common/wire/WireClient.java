@@ -171,7 +171,8 @@ public final class WireClient implements AutoCloseable {
         context
             .executor()
             .execute(() ->
-                answer.completeExceptionally(new WireConnectException(refused.reason(), null)));
+                answer.completeExceptionally(
+                    new WireConnectException(refused.reason(), null, refused.ofCertificate())));
       }
     }
 
@@ -199,7 +200,8 @@ public final class WireClient implements AutoCloseable {
 
     private void fail(String what, RefusalCode code) {
       answer.completeExceptionally(
-          new WireConnectException("the coordinator at " + route.address() + " " + what, code));
+          new WireConnectException(
+              "the coordinator at " + route.address() + " " + what, code, false));
     }
   }
 
@@ -227,7 +229,7 @@ public final class WireClient implements AutoCloseable {
     int port = route.port();
     String dialed = route.address();
     Consumer<String> fail =
-        reason -> connected.completeExceptionally(new WireConnectException(reason, null));
+        reason -> connected.completeExceptionally(new WireConnectException(reason, null, false));
     SslContext https;
     try {
       https = route.isIngress() ? OuterTls.context(route.httpsCa()) : null;

@@ -10,10 +10,12 @@ public final class WireConnectException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final RefusalCode refusal; // null when no refusal was sent or received
+  private final boolean ofCertificate;
 
-  WireConnectException(String message, RefusalCode refusal) {
+  WireConnectException(String message, RefusalCode refusal, boolean ofCertificate) {
     super(Objects.requireNonNull(message, "message"));
     this.refusal = refusal;
+    this.ofCertificate = ofCertificate;
   }
 
   /** Returns the code of the refusal that ended it, if a refusal did. */
@@ -23,10 +25,11 @@ public final class WireConnectException extends IOException {
 
   /**
    * Tells whether trying again may help without anybody changing software or certificates: not
-   * after an incompatible version, a wrong identity or a revocation.
+   * after an incompatible version, a refused certificate, a wrong identity or a revocation.
    */
   public boolean mayPass() {
-    return refusal != RefusalCode.REFUSAL_CODE_INCOMPATIBLE_VERSION
+    return !ofCertificate
+        && refusal != RefusalCode.REFUSAL_CODE_INCOMPATIBLE_VERSION
         && refusal != RefusalCode.REFUSAL_CODE_IDENTITY
         && refusal != RefusalCode.REFUSAL_CODE_REVOKED;
   }

@@ -74,6 +74,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
       timer; // handshake timeout, then heartbeat, then close timeout
   private String endReason; // the first reason is the true one
   private RefusalCode endCode; // of the refusal that was sent or received, else null
+  private boolean certificateAtFault;
   private boolean judging; // the peer's first message
   private boolean refusing;
   private int silentTicks;
@@ -136,6 +137,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
       timer.cancel(false);
       startHandshakeTimer();
     } else if (event instanceof PeerGate.Refused refused) {
+      certificateAtFault = refused.ofCertificate();
       end(refused.reason());
     } else if (event instanceof SslCloseCompletionEvent) {
       end("the peer closed the connection");
@@ -350,7 +352,7 @@ final class WireSession extends ChannelInboundHandlerAdapter implements WireConn
         LOG.error("{}: the listener failed to take the end of the connection", this, e);
       }
     } else if (!answered) {
-      greeting.failed(peer, toString(), reason, endCode);
+      greeting.failed(peer, toString(), reason, endCode, certificateAtFault);
     }
   }
 

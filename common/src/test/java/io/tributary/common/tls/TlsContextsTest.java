@@ -259,14 +259,14 @@ class TlsContextsTest {
   private static void assertSiteToldThatItsCertificateIsOutOfDate(Outcome outcome) {
     assertThat(outcome.atSite().refusal())
         .startsWith("the coordinator at localhost:")
-        .contains("says that this site's certificate has expired or is not valid yet")
+        .contains("says that your certificate has expired or is not valid yet")
         .contains("certs issue --site NAME");
   }
 
   private static void assertSiteToldThatItsCertificateIsRefused(Outcome outcome) {
     assertThat(outcome.atSite().refusal())
         .startsWith("the coordinator at localhost:")
-        .contains("refused this site's certificate (alert ")
+        .contains("refused your certificate (alert ")
         .contains("the coordinator's log says which");
   }
 }

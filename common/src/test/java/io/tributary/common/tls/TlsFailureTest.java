@@ -33,7 +33,7 @@ class TlsFailureTest {
             "demands a certificate"),
         Arguments.of(
             new SSLHandshakeException("error:1:SSL routines:x:SSLV3_ALERT_CERTIFICATE_REVOKED"),
-            "refused this site's certificate (alert certificate_revoked)"),
+            "refused your certificate (alert certificate_revoked)"),
         Arguments.of(new SSLHandshakeException("odd\nthing"), "failed: odd thing"));
   }
 

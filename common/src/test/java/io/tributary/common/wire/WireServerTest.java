@@ -275,7 +275,8 @@ class WireServerTest {
     SslContext foreign = new Federation().site("north");
     WireConnectException failure = failureOf(dial("north", foreign, new RecordingListener()));
     assertThat(failure).hasMessageContaining("localhost:" + server.port());
-    assertThat(failure.mayPass()).isTrue();
+    assertThat(failure.mayPass())
+        .isEqualTo(!failure.getMessage().contains("refused your certificate"));
     assertThat(listeners).isEmpty();
   }
 

@@ -63,6 +63,11 @@ public record Draft(
     }
   }
 
+  /** Throws what is wrong with a job, without a download. */
+  public static void check(String yaml) {
+    DraftReader.read(yaml, Set.of(), DraftReader.Origin.ANY_YAML);
+  }
+
   /** Writes and checks the job of a template's values. */
   public static Draft ofForm(String template, JsonNode values, Set<String> taken) {
     List<Field> fields =

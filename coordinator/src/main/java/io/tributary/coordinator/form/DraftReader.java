@@ -118,7 +118,7 @@ final class DraftReader {
                   images ? ANY_IMAGES : null))
           .build();
     } catch (IllegalArgumentException e) {
-      throw UserErrorException.usage(Draft.SOURCE + ": " + e.getMessage(), e);
+      throw UserErrorException.inFile(Draft.SOURCE, String.valueOf(e.getMessage()), e);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.tributary.coordinator.form;
 
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.Label;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -13,8 +14,7 @@ import java.util.stream.Stream;
  * Finds the field of the key, column or line that an error names, and puts labels in place of keys.
  */
 final class FieldBlame {
-  private static final Pattern PLACE = Pattern.compile("^" + Draft.SOURCE + "(?: line (\\d+))?: ");
-  private static final Pattern COLUMN = Pattern.compile("^column (.+?): ");
+  /** The names of keys are a contract, so they may be looked up whatever the words around them. */
   private static final Pattern KEY =
       Pattern.compile("[a-z]+(\\.[a-z-]+)+|^(name|rounds|sites|dataset|purpose|reference)\\b");
 
@@ -25,12 +25,7 @@ final class FieldBlame {
   private FieldBlame() {}
 
   static Draft.Problem of(UserErrorException error, List<Field> fields, FormYaml yaml) {
-    String first =
-        String.valueOf(error.getMessage())
-            .lines()
-            .findFirst()
-            .orElse(""); // the others quote the YAML
-    String message = PLACE.matcher(first).replaceFirst("");
+    String message = error.withoutFile().what();
     Optional<Field> blamed =
         KEY.matcher(message)
             .results()
@@ -40,19 +35,16 @@ final class FieldBlame {
                 fields.stream()
                     .filter(field ->
                         field.type() == Field.Type.COLUMNS
-                            && Stream.<Throwable>iterate(
-                                    error, Objects::nonNull, Throwable::getCause)
-                                .anyMatch(AnalysisRules.RepeatedColumn.class::isInstance))
+                            && causedBy(error, AnalysisRules.RepeatedColumn.class))
                     .findFirst())
-            .or(() -> ofColumn(message, fields, yaml))
             .or(() ->
-                PLACE
-                    .matcher(first)
-                    .results()
-                    .findFirst()
-                    .map(place -> place.group(1))
-                    .map(line -> yaml.fieldAt(Integer.parseInt(line)))
-                    .map(field -> message.startsWith("column ") ? levelsOf(field, fields) : field));
+                named("data.label.classes", fields)
+                    .or(() -> named("data.label.range", fields))
+                    .filter(_ -> causedBy(error, Label.Unfit.class)))
+            .or(() ->
+                Optional.ofNullable(error.withoutFile().line())
+                    .map(yaml::fieldAt)
+                    .map(field -> levelsOf(field, fields)));
     return new Draft.Problem(
         blamed.map(Field::key).orElse(null),
         KEY.matcher(message)
@@ -62,13 +54,8 @@ final class FieldBlame {
                     .orElse(key.group())));
   }
 
-  /** The label is checked without a line number, and is known by its column's name. */
-  private static Optional<Field> ofColumn(String message, List<Field> fields, FormYaml yaml) {
-    return named("data.label.name", fields)
-        .filter(label ->
-            COLUMN.matcher(message).results().anyMatch(column -> yaml.has(label, column.group(1))))
-        .flatMap(label ->
-            named("data.label.classes", fields).or(() -> named("data.label.range", fields)));
+  private static boolean causedBy(Throwable error, Class<? extends Throwable> type) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).anyMatch(type::isInstance);
   }
 
   private static Optional<Field> named(String key, List<Field> fields) {

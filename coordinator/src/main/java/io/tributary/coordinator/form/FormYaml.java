@@ -55,12 +55,6 @@ final class FormYaml {
     return String.join("\n", lines) + "\n";
   }
 
-  /** Whether a field of one word holds this one. */
-  boolean has(Field field, String text) {
-    return owners.contains(field)
-        && lines.get(owners.lastIndexOf(field)).endsWith(": " + word(text));
-  }
-
   /** The field that wrote a line, counted from 1. */
   Field fieldAt(int line) {
     return owners.get(Math.min(line, owners.size()) - 1);
