@@ -275,8 +275,7 @@ class WireServerTest {
     SslContext foreign = new Federation().site("north");
     WireConnectException failure = failureOf(dial("north", foreign, new RecordingListener()));
     assertThat(failure).hasMessageContaining("localhost:" + server.port());
-    assertThat(failure.mayPass())
-        .isEqualTo(!failure.getMessage().contains("refused your certificate"));
+    assertThat(failure.mayPass()).as("it does not trust the coordinator").isFalse();
     assertThat(listeners).isEmpty();
   }
 
