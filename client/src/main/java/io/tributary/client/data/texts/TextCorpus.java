@@ -431,7 +431,7 @@ public final class TextCorpus {
             .toList();
     if (!others.isEmpty()) {
       throw usage(
-          "%s has the labels %s but the job's data.classes are %s: correct or remove those records, map the labels by data.labels in the file of --config, or add them before training"
+          "%s has the labels %s but the model's classes are %s: correct or remove those records, map the labels by data.labels in the file of --config, or add them before training"
               .formatted(part, DataErrors.shown(others), DataErrors.shown(classes)));
     }
   }

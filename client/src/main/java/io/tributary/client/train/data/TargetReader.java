@@ -113,7 +113,7 @@ public final class TargetReader {
     List<String> unknown = unknown(labels);
     if (!unknown.isEmpty()) {
       return new Target.Unfit(
-          "have labels that are not among the job's data.classes %s: correct or remove those records, map the labels by the site's data.labels, or add them before training"
+          "have labels that are not among the model's classes %s: correct or remove those records, map the labels by data.labels in the file of --config, or add them before training"
               .formatted(classes),
           unknown);
     }
@@ -135,7 +135,7 @@ public final class TargetReader {
     if (tags.outside() == TagSet.ABSENT
         && (markup.kind() != Markup.Kind.WORDS || markup.labels().contains(Tag.OUTSIDE))) {
       return unfit(
-          "have words outside of entities, but the job's data.classes lack the tag O: it must state entity types as data.entities");
+          "have words outside of entities, but the model's classes lack the tag O: the job must state entity types as data.entities");
     }
     List<Span> entities =
         markup.kind() == Markup.Kind.WORDS
@@ -150,7 +150,7 @@ public final class TargetReader {
     List<String> unknown = unknown(entities.stream().map(Span::label).toList());
     if (!unknown.isEmpty()) {
       return new Target.Unfit(
-          "have tags or entity types beside the job's %s: map them by the site's data.labels, to O if they do not count, or add them before training"
+          "have tags or entity types beside the job's %s: map them by data.labels in the file of --config, to O if they do not count, or add them before training"
               .formatted(names()),
           unknown);
     }
