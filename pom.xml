@@ -430,6 +430,8 @@
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
+              <!-- A test of what sites require says so itself. -->
+              <TRIBUTARY_REQUIRE>nothing</TRIBUTARY_REQUIRE>
               <TRIBUTARY_CACHE>${project.build.directory}/cache</TRIBUTARY_CACHE>
             </environmentVariables>
             <systemPropertyVariables>
@@ -449,6 +451,8 @@
             <argLine>-Xmx1g ${tests.jvm} -Dio.netty.leakDetection.level=paranoid ${jvm.native.access}</argLine>
             <environmentVariables>
               <OMP_NUM_THREADS>1</OMP_NUM_THREADS>
+              <!-- A test of what sites require says so itself. -->
+              <TRIBUTARY_REQUIRE>nothing</TRIBUTARY_REQUIRE>
               <TRIBUTARY_CACHE>${project.build.directory}/cache</TRIBUTARY_CACHE>
               <TRIBUTARY_JAVA_OPTS>${tests.processes.jvm}</TRIBUTARY_JAVA_OPTS>
             </environmentVariables>

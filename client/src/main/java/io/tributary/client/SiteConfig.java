@@ -30,6 +30,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.system.HostLibraries;
 import io.tributary.common.tls.CertificateFiles;
@@ -56,7 +57,7 @@ import java.util.stream.Stream;
  * home: state          # this process's own directory
  * data: texts          # a directory of UTF-8 text files, or what docs/reference/data.md says
  * tokenizer: tokenizer.json                # optional: for jobs that are not byte-level
- * policy: {max-model-bytes: 1073741824, max-steps-per-task: 10000000}   # optional
+ * policy: {require: secure-aggregation}    # default: differential-privacy
  * training: {threads: 2, steps: 50}        # optional; steps if the job leaves them to its sites
  * engine: pytorch                          # optional: docs/how-to/gpu.md
  * reconnect: {first-millis: 500, longest-millis: 30000}                 # optional
@@ -76,7 +77,7 @@ import java.util.stream.Stream;
  * @param training what the site chooses of its own training
  * @param tokenizer a Hugging Face {@code tokenizer.json} on this site's disk; null for bytes alone
  * @param trainers of networks that are not of the family
- * @param privacy the budget of this site's records; null for no bound
+ * @param privacy the budget of this site's records; null for the default of its requirement
  * @param admin where the site's page and metrics are; null for a free port
  * @param onEvent runs when a job waits for a person, ends or fails; or null
  * @param syslog host and port that get the audit's lines too; or null
@@ -134,11 +135,15 @@ public record SiteConfig(
       }
     }
 
-    private Dataset restrictedByBudget(SitePolicy sitePolicy, SiteBudget siteBudget) {
-      return privacy != null || (siteBudget != null && policy != null)
-          ? new Dataset(
-              data, (policy == null ? sitePolicy : policy).underBudget(), privacy, trainers)
-          : this;
+    /** A budget of its own means differential privacy, whatever the rest of the site requires. */
+    private Dataset within(SitePolicy site) {
+      Requirement unstated = privacy == null ? site.require() : Requirement.DIFFERENTIAL_PRIVACY;
+      if (policy != null) {
+        return new Dataset(data, policy.orRequiring(unstated), privacy, trainers);
+      }
+      return privacy == null
+          ? this
+          : new Dataset(data, Kinds.with(site, "require", unstated), privacy, trainers);
     }
 
     private Dataset resolvedAgainst(Path directory) {
@@ -164,6 +169,7 @@ public record SiteConfig(
           return dataset;
         }
         Map<String, Object> keys = statedKeys(site.policy(), stated);
+        keys.remove("require"); // the constructor hands it down
         keys.putAll(statedKeys(dataset.policy(), stated.path("datasets").path(name)));
         return Kinds.with(dataset, "policy", Kinds.create(SitePolicy.class, keys));
       });
@@ -324,14 +330,13 @@ public record SiteConfig(
       throw new IllegalArgumentException(
           "trainers has " + trainers.size() + " entries but at most " + MAX_TRAINERS + " are used");
     }
-    policy = policy == null ? SitePolicy.DEFAULT : policy;
-    policy = privacy == null ? policy : policy.underBudget();
+    policy = (policy == null ? SitePolicy.DEFAULT : policy).beside(privacy);
     reconnect = reconnect == null ? ReconnectBounds.DEFAULT : reconnect;
     engine = engine == null ? EngineRules.DL4J : engine;
     Map<String, Dataset> named = new TreeMap<>(datasets == null ? Map.of() : datasets);
     DatasetNames.requireNames(named);
     for (Map.Entry<String, Dataset> entry : named.entrySet()) {
-      entry.setValue(entry.getValue().restrictedByBudget(policy, privacy));
+      entry.setValue(entry.getValue().within(policy));
     }
     datasets = Collections.unmodifiableMap(named);
     if (Stream.concat(Stream.of(policy), named.values().stream().map(Dataset::policy))
@@ -378,9 +383,9 @@ public record SiteConfig(
    */
   public static SiteConfig read(Path file) {
     HostLibraries.requireForSite();
-    SiteConfig stated = ConfigReader.readYaml(file, SiteConfig.class);
+    var unusedChecked = Requirement.ofEnvironment(); // so that its error does not blame the file
     SiteConfig config =
-        StatedPolicies.of(stated, ConfigReader.readYamlKeys(file))
+        ConfigReader.readYaml(file, SiteConfig.class)
             .resolvedAgainst(file.toAbsolutePath().normalize().getParent());
     config.checkDatasets(file);
     return config;

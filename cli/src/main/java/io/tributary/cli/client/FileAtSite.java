@@ -37,7 +37,6 @@ final class FileAtSite {
     SitePolicy policy = site.forDataset(job.dataset()).policy();
     return Trait.EXACT_TABLE_MODEL.holdsFor(job)
             && !Trait.POOLED_CELLS.holdsFor(job)
-            && !Boolean.FALSE.equals(policy.pooledCells())
             && PolicyChecks.objectionToModel(policy, job).isEmpty()
         ? Optional.of(
             "What follows is the job as written. If a site has few rows of a class, or none, the coordinator may add `privacy: {masked: true, least-cell: %d}`, and that site then takes part. Add those keys to see that job."

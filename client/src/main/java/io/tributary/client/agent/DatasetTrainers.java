@@ -65,8 +65,7 @@ final class DatasetTrainers {
             throw failed(why);
           });
     }
-    demandsPrivacy =
-        config.budgets().covering(name) != null || config.policy().maxEpsilon() != null;
+    demandsPrivacy = config.budgets().demandsNoise(name);
     for (TrainerRules rules : config.trainers()) {
       ProgramFile program = ProgramFile.of(Path.of(rules.program()));
       if (rules.kind() != TrainerRules.Kind.PROCESS) {

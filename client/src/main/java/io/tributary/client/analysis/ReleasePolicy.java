@@ -4,11 +4,13 @@ import io.tributary.client.config.SitePolicy;
 import io.tributary.common.analysis.Analysis;
 import io.tributary.common.analysis.methods.Analyses;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.TableMethod;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -19,24 +21,38 @@ public final class ReleasePolicy {
 
   private ReleasePolicy() {}
 
+  /** Whether this site's own exact counts may leave in the clear. */
+  public static boolean givesStatistics(SitePolicy policy) {
+    return Objects.requireNonNullElse(
+        policy.statistics(), policy.require() == Requirement.NOTHING && isUnrestricted(policy));
+  }
+
+  /** Whether exact sums of a table may leave, with the masks that the site requires. */
+  private static boolean givesSums(SitePolicy policy) {
+    return !needsNoise(policy)
+        && Objects.requireNonNullElse(policy.statistics(), isUnrestricted(policy));
+  }
+
+  private static boolean isUnrestricted(SitePolicy policy) {
+    return policy.metrics() == null && policy.models() == null;
+  }
+
+  private static boolean needsNoise(SitePolicy policy) {
+    return policy.require() == Requirement.DIFFERENTIAL_PRIVACY;
+  }
+
   /** A solved model's sums hold the cross tables of its columns, as those of a regression do. */
-  public static Optional<String> objectionToSolving(
-      SitePolicy policy, boolean givesStatistics, JobSpec job) {
-    // With max-epsilon, a site would refuse the trained model too.
-    if (!Trait.EXACT_TABLE_MODEL.holdsFor(job) || policy.maxEpsilon() != null) {
+  public static Optional<String> objectionToSolving(SitePolicy policy, JobSpec job) {
+    // A site that needs noise would refuse the trained model too.
+    if (!Trait.EXACT_TABLE_MODEL.holdsFor(job) || needsNoise(policy)) {
       return Optional.empty();
-    } else if (!givesStatistics) {
+    } else if (!givesSums(policy)) {
       return Optional.of(
           "the exact sums of a table count the rows of each value, and this site gives such counts only with policy.statistics: true");
-    } else if (Trait.POOLED_CELLS.holdsFor(job)) {
-      if (Boolean.FALSE.equals(policy.pooledCells())) {
-        return Optional.of(
-            "this site counts its own cells, because its policy sets pooled-cells, one-class or repeat-masked to false");
-      } else if (job.privacy().leastCell() < policy.leastCell()) {
-        return Optional.of(
-            "privacy.least-cell is %d but this site's policy.least-cell is %d: raise the job's"
-                .formatted(job.privacy().leastCell(), policy.leastCell()));
-      }
+    } else if (Trait.POOLED_CELLS.holdsFor(job) && job.privacy().leastCell() < policy.leastCell()) {
+      return Optional.of(
+          "privacy.least-cell is %d but this site's policy.least-cell is %d: raise the job's"
+              .formatted(job.privacy().leastCell(), policy.leastCell()));
     }
     AnalysisRules.Method method = TableMethod.of(job);
     return lists(policy, method)
@@ -47,10 +63,9 @@ public final class ReleasePolicy {
   }
 
   /** Returns the methods of the table models that this site would train, but not solve. */
-  public static List<AnalysisRules.Method> unsolved(SitePolicy policy, boolean givesStatistics) {
+  public static List<AnalysisRules.Method> unsolved(SitePolicy policy) {
     return Stream.of(AnalysisRules.Method.LINEAR, AnalysisRules.Method.LOGISTIC)
-        .filter(
-            method -> policy.maxEpsilon() == null && !(givesStatistics && lists(policy, method)))
+        .filter(method -> !needsNoise(policy) && !(givesSums(policy) && lists(policy, method)))
         .toList();
   }
 
@@ -58,36 +73,26 @@ public final class ReleasePolicy {
     return policy.analyses() == null || policy.analyses().contains(method);
   }
 
-  public static Optional<String> objection(
-      SitePolicy policy, boolean givesStatistics, JobSpec job) {
+  public static Optional<String> objection(SitePolicy policy, JobSpec job) {
     AnalysisRules rules = job.analysis();
     if (job.asksStatistics()) {
-      return givesStatistics ? Optional.empty() : Optional.of(NO_STATISTICS);
+      return givesStatistics(policy) ? Optional.empty() : Optional.of(NO_STATISTICS);
     } else if (rules == null) {
-      return objectionToSolving(policy, givesStatistics, job);
+      return objectionToSolving(policy, job);
     }
     Analysis<?> analysis = Analyses.of(AnalysisProgram.plan(job));
     String why = null;
     if (policy.analyses() == null
-        ? (!givesStatistics || policy.maxEpsilon() != null)
+        ? !givesSums(policy)
         : !policy.analyses().contains(rules.method())) {
       why =
           "an analysis has no noise, and epsilon does not cover it: this site takes part only if its policy.analyses lists "
               + rules.method();
-    } else if (rules.poolsCells() && !Boolean.TRUE.equals(policy.pooledCells())) {
-      why =
-          "analysis.cells is pooled, which leaves the disclosure rules to the coordinator: this site allows that only with policy.pooled-cells: true"
-              + (job.masksUpdates()
-                  ? ""
-                  : " and, without secure aggregation, policy.unmasked-histograms: true");
-    } else if (analysis.needsMasks()
+    } else if (policy.require() != Requirement.NOTHING
         && !job.masksUpdates()
-        && !Boolean.TRUE.equals(policy.unmaskedHistograms())) {
+        && (rules.poolsCells() || analysis.needsMasks())) {
       why =
-          "these sums may be of single rows: state privacy.masked: true, or let the site set policy.unmasked-histograms: true";
-    } else if (rules.showsSites() && policy.leastSum() != null) {
-      why =
-          "site-effects and by-site show this site's own sums despite secure aggregation, which its policy.least-sum forbids";
+          "these sums may be of single rows: add `privacy: {masked: true}` to the job, or let the site write `policy: {require: nothing}` into its file";
     } else if ((rules.poolsCells() || analysis.shapedByLeastCell())
         && rules.cellBound() < policy.leastCell()) {
       why =

@@ -2,6 +2,7 @@ package io.tributary.client.config;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -10,13 +11,14 @@ import org.jspecify.annotations.Nullable;
  * Which budget pays for what. Persons may be in several data sets, so the site's covers all that
  * have none of their own.
  *
- * @param site null for no bound
+ * @param site null if none is stated
  */
 @NullMarked
 public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
 
   public static Budgets single(@Nullable SiteBudget budget) {
-    return new Budgets(budget, SiteDatasets.single(SitePolicy.DEFAULT));
+    Requirement require = budget == null ? Requirement.NOTHING : Requirement.DIFFERENTIAL_PRIVACY;
+    return new Budgets(budget, SiteDatasets.single(SitePolicy.DEFAULT.orRequiring(require)));
   }
 
   private Optional<SiteBudget> own(String dataset) {
@@ -24,7 +26,16 @@ public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
   }
 
   public @Nullable SiteBudget covering(String dataset) {
-    return own(dataset).orElse(site);
+    return own(dataset).orElse(site == null && demandsNoise(dataset) ? SiteBudget.DEFAULT : site);
+  }
+
+  /** Whether a data set trains and evaluates only in private jobs. */
+  public boolean demandsNoise(String dataset) {
+    return datasets.policyOf(dataset).require() == Requirement.DIFFERENTIAL_PRIVACY;
+  }
+
+  public boolean demandsNoise(JobSpec job) {
+    return demandsNoise(SiteDatasets.nameIn(job));
   }
 
   public @Nullable SiteBudget covering(JobSpec job) {
@@ -33,7 +44,7 @@ public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
 
   public boolean boundsAnything() {
     return site != null
-        || datasets.byName().keySet().stream().anyMatch(name -> own(name).isPresent());
+        || datasets.byName().keySet().stream().anyMatch(name -> covering(name) != null);
   }
 
   /** Where a data set lies, or empty if only the site's trainers know. */

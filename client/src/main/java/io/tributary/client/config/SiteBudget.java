@@ -3,13 +3,16 @@ package io.tributary.client.config;
 import io.tributary.common.job.PrivacyRules;
 
 /**
- * What a site gives away of each record, over all jobs, for ever: {@code privacy} of its file. A
- * site with a budget takes private jobs only.
+ * What a site gives away of each record, over all jobs, for ever: {@code privacy} of its file. It
+ * bounds the private jobs; {@code policy.require} says whether there may be others.
  *
  * @param partial whether it takes part in a job until the budget is spent; by default it refuses
  *     one that does not fit whole
  */
 public record SiteBudget(Double epsilon, Double delta, Boolean partial) {
+  /** Of a site that requires a protection, and states no budget. */
+  public static final SiteBudget DEFAULT = new SiteBudget(8.0, 1e-6, false);
+
   /** Checks the bounds. */
   public SiteBudget {
     PrivacyRules.requireBounds(epsilon, delta, "a site's budget");

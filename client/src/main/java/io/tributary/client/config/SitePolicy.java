@@ -1,11 +1,10 @@
 package io.tributary.client.config;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.client.train.data.CoarseRows;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.Kinds;
-import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseModel;
 import java.time.Instant;
@@ -18,6 +17,8 @@ import java.util.Objects;
  * coordinator may be careless or hostile: a job beyond these bounds is refused with the reason,
  * before anything of it is stored or computed.
  *
+ * @param require the protection that every job must have; default: differential privacy beside a
+ *     budget, else {@code TRIBUTARY_REQUIRE}, else differential privacy
  * @param maxModelBytes largest model, 1 to 8 GiB; default 1 GiB
  * @param maxStepsPerTask most optimizer steps in one task; default 10 million
  * @param oneClass whether a table with one class only takes part, which tells the coordinator the
@@ -25,7 +26,6 @@ import java.util.Objects;
  * @param columns the only ones of a table that a job may read, by the job's names; default: all
  * @param trustedSites a file with a name and a key's fingerprint in each line: whom this site knows
  *     to be real
- * @param leastSum refuses jobs without masks, and masked ones with a smaller quorum
  * @param repeatMasked allows a model again from which a masked round was published; default false
  * @param jobs the only ones that are taken: digests, or names with {@code *} for any text
  * @param models likewise: presets, or digests of models, of their programs or of their base models
@@ -33,20 +33,15 @@ import java.util.Objects;
  * @param maxBytes of all updates for one job
  * @param maxHours of training and evaluating for one job
  * @param leastCohort fewest updates with which a job may close a round
- * @param maxEpsilon refuses jobs that do not protect records, or with a larger epsilon
  * @param metrics the only ones that may leave; default: all
  * @param quietHours such as {@code mon-fri 07:00-18:00 Europe/Berlin}: no task is begun then
  * @param approval whether a person has to approve each job
- * @param statistics whether they are given; default: unless a budget, max-epsilon, least-sum,
- *     models or metrics restricts what leaves
+ * @param statistics whether they are given; default: unless require, models or metrics restricts
+ *     what leaves
  * @param leastCell fewest records in a count of statistics or of an analysis, or in an exact sum of
  *     a table; default 10
  * @param analyses the only methods that are answered, also by solving a table's model; default: all
- *     where statistics are given, but none with a budget or max-epsilon
- * @param pooledCells whether the coordinator is trusted to apply the disclosure rules to masked
- *     sums; default false
- * @param unmaskedHistograms whether sums that may be of single rows leave without masks; default
- *     false
+ *     unless differential privacy, statistics, models or metrics restricts what leaves
  * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
  *     stated, else 33 GiB
  * @param refuseSimilarRows whether statistics, an analysis or a solved model of a table is refused
@@ -58,12 +53,12 @@ import java.util.Objects;
  *     default false
  */
 public record SitePolicy(
+    Requirement require,
     Long maxModelBytes,
     Long maxStepsPerTask,
     Boolean oneClass,
     List<String> columns,
     String trustedSites,
-    Integer leastSum,
     Boolean repeatMasked,
     List<String> jobs,
     List<String> models,
@@ -71,16 +66,12 @@ public record SitePolicy(
     Long maxBytes,
     Double maxHours,
     Integer leastCohort,
-    Double maxEpsilon,
     List<String> metrics,
     @JsonFormat(with = JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY) List<String> quietHours,
     Approval approval,
     Boolean statistics,
     Integer leastCell,
     List<AnalysisRules.Method> analyses,
-    // Without this key, a printed `one-class: false` would read as a stated one.
-    @JsonInclude(JsonInclude.Include.ALWAYS) Boolean pooledCells,
-    Boolean unmaskedHistograms,
     Long maxBaseBytes,
     Boolean refuseSimilarRows,
     Boolean listNames,
@@ -128,13 +119,8 @@ public record SitePolicy(
     positive("max-bytes", maxBytes);
     positive("max-hours", maxHours);
     positive("least-cohort", leastCohort);
-    positive("max-epsilon", maxEpsilon);
     oneClass = oneClass != null && oneClass;
     repeatMasked = Boolean.TRUE.equals(repeatMasked);
-
-    if (leastSum != null) {
-      Checks.atLeast("policy.least-sum", leastSum, PrivacyRules.FEWEST_MEMBERS);
-    }
     columns = columns == null ? null : columns.stream().toList();
     maxBaseBytes =
         maxBaseBytes != null
@@ -157,10 +143,22 @@ public record SitePolicy(
     }
   }
 
-  /** The same at a site with a privacy budget. */
-  public SitePolicy underBudget() {
-    SitePolicy listed = analyses == null ? Kinds.with(this, "analyses", List.of()) : this;
-    return statistics == null ? Kinds.with(listed, "statistics", false) : listed;
+  /** Returns what is stated, else {@code TRIBUTARY_REQUIRE}, else differential privacy. */
+  @Override
+  public Requirement require() {
+    return require != null
+        ? require
+        : Requirement.ofEnvironment().orElse(Requirement.DIFFERENTIAL_PRIVACY);
+  }
+
+  /** The same with this requirement, unless it states one. */
+  public SitePolicy orRequiring(Requirement otherwise) {
+    return require != null ? this : Kinds.with(this, "require", otherwise);
+  }
+
+  /** The same beside a stated budget, or null: whoever states one means differential privacy. */
+  public SitePolicy beside(SiteBudget budget) {
+    return orRequiring(budget == null ? require() : Requirement.DIFFERENTIAL_PRIVACY);
   }
 
   /** Returns a builder, whose callers need no change when this record gets another component. */
@@ -173,12 +171,12 @@ public record SitePolicy(
    * it has in a file.
    */
   public static final class Builder {
+    private Requirement require;
     private Long maxModelBytes;
     private Long maxStepsPerTask;
     private Boolean oneClass;
     private List<String> columns;
     private String trustedSites;
-    private Integer leastSum;
     private Boolean repeatMasked;
     private List<String> jobs;
     private List<String> models;
@@ -186,15 +184,12 @@ public record SitePolicy(
     private Long maxBytes;
     private Double maxHours;
     private Integer leastCohort;
-    private Double maxEpsilon;
     private List<String> metrics;
     private List<String> quietHours;
     private Approval approval;
     private Boolean statistics;
     private Integer leastCell;
     private List<AnalysisRules.Method> analyses;
-    private Boolean pooledCells;
-    private Boolean unmaskedHistograms;
     private Long maxBaseBytes;
     private Boolean refuseSimilarRows;
     private Boolean listNames;
@@ -202,6 +197,11 @@ public record SitePolicy(
     private Boolean sendLabels;
 
     private Builder() {}
+
+    public Builder require(Requirement require) {
+      this.require = require;
+      return this;
+    }
 
     public Builder maxModelBytes(Long maxModelBytes) {
       this.maxModelBytes = maxModelBytes;
@@ -225,11 +225,6 @@ public record SitePolicy(
 
     public Builder trustedSites(String trustedSites) {
       this.trustedSites = trustedSites;
-      return this;
-    }
-
-    public Builder leastSum(Integer leastSum) {
-      this.leastSum = leastSum;
       return this;
     }
 
@@ -268,11 +263,6 @@ public record SitePolicy(
       return this;
     }
 
-    public Builder maxEpsilon(Double maxEpsilon) {
-      this.maxEpsilon = maxEpsilon;
-      return this;
-    }
-
     public Builder metrics(List<String> metrics) {
       this.metrics = metrics;
       return this;
@@ -300,16 +290,6 @@ public record SitePolicy(
 
     public Builder analyses(List<AnalysisRules.Method> analyses) {
       this.analyses = analyses;
-      return this;
-    }
-
-    public Builder pooledCells(Boolean pooledCells) {
-      this.pooledCells = pooledCells;
-      return this;
-    }
-
-    public Builder unmaskedHistograms(Boolean unmaskedHistograms) {
-      this.unmaskedHistograms = unmaskedHistograms;
       return this;
     }
 
@@ -341,12 +321,12 @@ public record SitePolicy(
     /** Makes the record, with the checks of its constructor. */
     public SitePolicy build() {
       return new SitePolicy(
+          require,
           maxModelBytes,
           maxStepsPerTask,
           oneClass,
           columns,
           trustedSites,
-          leastSum,
           repeatMasked,
           jobs,
           models,
@@ -354,15 +334,12 @@ public record SitePolicy(
           maxBytes,
           maxHours,
           leastCohort,
-          maxEpsilon,
           metrics,
           quietHours,
           approval,
           statistics,
           leastCell,
           analyses,
-          pooledCells,
-          unmaskedHistograms,
           maxBaseBytes,
           refuseSimilarRows,
           listNames,

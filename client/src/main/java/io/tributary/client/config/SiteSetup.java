@@ -14,7 +14,7 @@ import io.tributary.common.wire.WireLimits;
  * @param sessionBounds how long it waits for the coordinator
  * @param untilDone whether the coordinator's farewell ends it; otherwise it stays in service
  * @param jitterSeed of the waits before reconnecting; the site's name is mixed in
- * @param budget of its records; null for no bound
+ * @param budget of its records; null for the default of its requirement
  */
 public record SiteSetup(
     SiteName site,
@@ -26,8 +26,8 @@ public record SiteSetup(
     boolean untilDone,
     long jitterSeed,
     SiteBudget budget) {
-  /** Lets the budget restrict the policy. */
+  /** Settles what the site requires. */
   public SiteSetup {
-    policy = budget == null ? policy : policy.underBudget();
+    policy = policy.beside(budget);
   }
 }

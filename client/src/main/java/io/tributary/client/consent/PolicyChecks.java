@@ -5,7 +5,6 @@ import io.tributary.client.analysis.ReleasePolicy;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.TrustedSites;
 import io.tributary.common.algorithm.QFedAvg;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
@@ -90,8 +89,6 @@ public final class PolicyChecks {
 
   private static Optional<String> objectionToTerms(SitePolicy policy, JobSpec job) {
     String why = null;
-    boolean trains = RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION;
-
     if (isUnlisted(policy, job)) {
       why = "this site's policy.jobs has neither the job's name nor its digest";
 
@@ -105,31 +102,15 @@ public final class PolicyChecks {
       why =
           "a round may close with %d updates (round.quorum) but this site's policy.least-cohort is %d"
               .formatted(job.round().quorum(), policy.leastCohort());
-    } else if (policy.maxEpsilon() != null
-        && trains
-        && !(job.protectsRecords()
-            && RoundProgram.of(job).releases().stream().allMatch(each -> each.payload().hasNoise())
-            && job.privacy().epsilon() <= policy.maxEpsilon())) {
-      why =
-          "this site's policy.max-epsilon is %s: state privacy.protect: record, and no larger epsilon"
-              .formatted(policy.maxEpsilon());
     }
     return Optional.ofNullable(why)
-        .or(() -> ReleasePolicy.objection(policy, givesStatistics(policy), job))
+        .or(() -> ReleasePolicy.objection(policy, job))
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
   }
 
-  /**
-   * A job with pooled cells takes sites of one class and may be repeated, unless a file forbids
-   * either.
-   */
+  /** Returns the policy. */
   public static SitePolicy asStated(SitePolicy policy, JsonNode keys) {
-    boolean forbids =
-        (keys.hasNonNull("one-class") && !policy.oneClass())
-            || (keys.hasNonNull("repeat-masked") && !policy.repeatMasked());
-    return forbids && !keys.has("pooled-cells")
-        ? Kinds.with(policy, "pooled-cells", false)
-        : policy;
+    return policy;
   }
 
   /** Whether {@code policy.models} rules the job out. */
@@ -153,7 +134,7 @@ public final class PolicyChecks {
   /** Whether the policy objects to the job's digest, its rounds, its bytes or its exact sums. */
   public static boolean exceedsALimit(SitePolicy policy, JobSpec job) {
     return isUnlisted(policy, job)
-        || ReleasePolicy.objectionToSolving(policy, givesStatistics(policy), job).isPresent()
+        || ReleasePolicy.objectionToSolving(policy, job).isPresent()
         || objectionToUpdates(policy, job, job.rounds()).isPresent();
   }
 
@@ -175,23 +156,13 @@ public final class PolicyChecks {
     return policy.metrics() == null || policy.metrics().contains(metric);
   }
 
-  /** Why this site's update would be hidden among too few, if so. */
+  /** Why the job would hide too little of this site's records, if so. */
   public static Optional<String> objectionToSum(SitePolicy policy, JobSpec job) {
     if (Trait.SHARED_NOISE.holdsFor(job) && !Boolean.TRUE.equals(policy.sharedNoise())) {
       return Optional.of(
           "privacy.shared-noise relies on other sites, and this site takes it only with policy.shared-noise: true and policy.trusted-sites");
     }
-    return policy.leastSum() == null
-            || job.rounds() == 0
-            || (job.masksUpdates() && job.round().quorum() >= policy.leastSum())
-        ? Optional.empty()
-        : Optional.of(
-            "%s but this site's policy.least-sum is %d: state privacy.masked: true and a round.quorum of at least that"
-                .formatted(
-                    job.masksUpdates()
-                        ? "round.quorum is " + job.round().quorum()
-                        : "the job is not masked",
-                    policy.leastSum()));
+    return RequiredProtection.objection(policy.require(), job);
   }
 
   /** Why this site will not do so many steps in one task, if so. */
@@ -210,11 +181,6 @@ public final class PolicyChecks {
 
   /** Whether exact counts may leave: as statistics, or in the answer to a check. */
   public static boolean givesStatistics(SitePolicy policy) {
-    return Objects.requireNonNullElse(
-        policy.statistics(),
-        policy.maxEpsilon() == null
-            && policy.leastSum() == null
-            && policy.metrics() == null
-            && policy.models() == null);
+    return ReleasePolicy.givesStatistics(policy);
   }
 }

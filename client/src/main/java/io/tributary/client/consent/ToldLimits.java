@@ -30,9 +30,6 @@ public record ToldLimits(SiteDatasets datasets) implements Supplier<SiteLimits> 
         .byName()
         .forEach((name, entry) -> {
           DatasetLimits.Builder limits = of(entry.policy(), MAX_DIGESTS / datasets.byName().size());
-          if (limits.build().equals(DatasetLimits.getDefaultInstance())) {
-            return;
-          }
           if (name.equals(DatasetNames.DEFAULT) || datasets.listed().containsKey(name)) {
             limits.setName(name);
           }
@@ -50,12 +47,12 @@ public record ToldLimits(SiteDatasets datasets) implements Supplier<SiteLimits> 
   private static DatasetLimits.Builder of(SitePolicy policy, int share) {
     DatasetLimits.Builder limits =
         DatasetLimits.newBuilder()
+            .setRequires(policy.require().toString())
             .addAllJobs(digests(policy.jobs(), share))
             .addAllModels(digests(policy.models(), share));
     Optional.ofNullable(policy.maxRounds()).ifPresent(limits::setMaxRounds);
     Optional.ofNullable(policy.maxBytes()).ifPresent(limits::setMaxBytes);
-    ReleasePolicy.unsolved(policy, PolicyChecks.givesStatistics(policy))
-        .forEach(method -> limits.addUnsolvedMethods(method.toString()));
+    ReleasePolicy.unsolved(policy).forEach(method -> limits.addUnsolvedMethods(method.toString()));
     return limits;
   }
 

@@ -121,8 +121,7 @@ public record DataReport(
     ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
     TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = data.by(TextModelConfig.BYTES).orElseThrow().copies();
-    boolean governed =
-        job != null && (job.protectsRecords() || site.budgets().covering(job) != null);
+    boolean governed = job != null && (job.protectsRecords() || site.budgets().demandsNoise(job));
     if (governed) {
       problems.addAll(privateFindings(site, job, data));
       problems.addAll(ofOtherBudgets(config, job));

@@ -117,7 +117,7 @@ public record TableReport(
       TableColumns read = new TableColumns(table, null, job.analysis());
       problems.addAll(AnalysisExplanation.problems(site, job, read));
       review = new Review(List.of(), read.proposals(), null, null);
-    } else if (job != null && (job.protectsRecords() || site.budgets().covering(job) != null)) {
+    } else if (job != null && (job.protectsRecords() || site.budgets().demandsNoise(job))) {
       problems.addAll(DataReport.privateFindings(site, job, data));
       problems.addAll(DataReport.ofOtherBudgets(config, job));
       review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);

@@ -237,7 +237,7 @@ public record UpdateExplanation(
       return ofAnalysis(identity, config, trainer, job, limits);
     }
     SitePolicy policy = config.policy();
-    if (!job.asksStatistics() && (job.protectsRecords() || site.budgets().covering(job) != null)) {
+    if (!job.asksStatistics() && (job.protectsRecords() || site.budgets().demandsNoise(job))) {
       return Kinds.with(
           ofPrivate(name, config, site.readAccount(), trainer, job, limits),
           "masks",

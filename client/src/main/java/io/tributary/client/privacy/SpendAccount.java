@@ -260,9 +260,9 @@ public final class SpendAccount {
 
   // ---- before a job ----
 
-  /** Whether a job is this account's matter: all are at a site with a budget. */
+  /** Whether a job is this account's matter: all are at a site that requires noise. */
   public boolean governs(JobSpec job) {
-    return (budgets.covering(job) != null
+    return (budgets.demandsNoise(job)
             && RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION)
         || job.protectsRecords(); // of those, the policy decides
   }

@@ -136,15 +136,18 @@ class AnalysisRulesTest {
       delimiter = '|',
       value = {
         "statistics: false | " + LOGISTIC + " | policy.analyses",
-        "max-epsilon: 1, statistics: true | " + LOGISTIC + " | policy.analyses",
+        "require: differential-privacy, statistics: true | " + LOGISTIC + " | policy.analyses",
         "columns: [age, arm, ill] | " + LOGISTIC + ", complete: [cost] | [cost]",
         "analyses: [cox] | " + LOGISTIC + " | policy.analyses",
-        "max-epsilon: 1, analyses: [logistic] | " + LOGISTIC + " | allowed",
+        "require: differential-privacy, analyses: [logistic] | " + LOGISTIC + " | allowed",
         "columns: [age, arm] | " + LOGISTIC + " | [ill]",
-        "least-sum: 3, analyses: [logistic] | " + LOGISTIC + " | not masked",
+        "require: secure-aggregation, analyses: [logistic] | " + LOGISTIC + " | masked: true",
         "max-rounds: 5 | " + LOGISTIC + " | max-rounds",
         "least-cell: 11 | " + CURVE + " | analysis.least-cell is 10",
-        "least-cell: 10 | " + CURVE + ", cells: pooled | pooled-cells"
+        "require: nothing | " + CURVE + ", cells: pooled | allowed",
+        "require: differential-privacy, analyses: [kaplan-meier] | "
+            + CURVE
+            + ", cells: pooled | single rows"
       })
   void thePolicyDecides(String policy, String analysis, String word) {
     assertThat(

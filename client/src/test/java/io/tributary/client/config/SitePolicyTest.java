@@ -180,8 +180,7 @@ class SitePolicyTest {
     "models, [MODEL], [gpt-*]",
     "max-rounds, 3, 2",
     "max-bytes, 32736, 32735",
-    "least-cohort, 1, 9",
-    "max-epsilon, null, 3"
+    "least-cohort, 1, 9"
   })
   void eachBoundTakesAndRefuses(String key, String takes, String refuses) {
     Function<String, Optional<String>> with =
@@ -244,7 +243,12 @@ class SitePolicyTest {
     JobSpec asks =
         JobSpec.fromYaml(
             "{name: s, objective: statistics, round: {cohort: 1}, data: {columns: [x]}}");
-    for (String bound : List.of("max-epsilon: 3", "least-sum: 3", "metrics: []", "models: [mlp]")) {
+    for (String bound :
+        List.of(
+            "require: differential-privacy",
+            "require: secure-aggregation",
+            "metrics: []",
+            "models: [mlp]")) {
       assertThat(PolicyChecks.objectionToModel(policy(bound), asks))
           .contains(ReleasePolicy.NO_STATISTICS);
       assertThat(PolicyChecks.objectionToModel(policy(bound + "\nstatistics: true"), asks))

@@ -8,6 +8,7 @@ import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.SiteSetup;
 import io.tributary.client.config.SiteTraining;
 import io.tributary.client.ports.ClientPorts;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
 import io.tributary.lab.faults.process.FakeProcess;
@@ -64,7 +65,7 @@ final class SimulatedClient extends SimulatedHost {
     SiteSetup setup =
         new SiteSetup(
             site,
-            SitePolicy.DEFAULT,
+            SitePolicy.DEFAULT.orRequiring(Requirement.NOTHING),
             SiteTraining.AS_THE_JOB_SAYS,
             RECONNECT,
             Simulation.LIMITS,

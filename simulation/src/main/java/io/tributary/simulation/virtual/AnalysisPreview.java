@@ -42,7 +42,7 @@ public final class AnalysisPreview {
     if (columns.check().refusal() != null) {
       return true;
     }
-    SiteAnalysis<?> site = SiteAnalysis.open(job, SitePolicy.DEFAULT, columns);
+    SiteAnalysis<?> site = SiteAnalysis.open(job, SiteTerms.simulated(SitePolicy.DEFAULT), columns);
     return site.refusal().isPresent() || site.withholds();
   }
 
@@ -52,8 +52,10 @@ public final class AnalysisPreview {
       return List.of(columns.check().refusal());
     }
     return Stream.concat(
-            PolicyChecks.objectionToModel(SitePolicy.DEFAULT, job).stream(),
-            SiteAnalysis.open(job, SitePolicy.DEFAULT, columns).verdicts().stream()
+            PolicyChecks.objectionToModel(SiteTerms.simulated(SitePolicy.DEFAULT), job).stream(),
+            SiteAnalysis.open(job, SiteTerms.simulated(SitePolicy.DEFAULT), columns)
+                .verdicts()
+                .stream()
                 .flatMap(verdict ->
                     verdict.breaches().stream()
                         .map(breach ->

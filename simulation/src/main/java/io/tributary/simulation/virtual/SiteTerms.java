@@ -2,6 +2,7 @@ package io.tributary.simulation.virtual;
 
 import io.tributary.client.config.SitePolicy;
 import io.tributary.common.history.PlanNote;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.tls.SiteName;
 import java.util.List;
@@ -23,7 +24,9 @@ public record SiteTerms(
     @Nullable String asked, SitePolicy policy, Set<String> declining, List<PlanNote> notes) {
   public static final String NO_POLICY = "none";
 
-  /** No bound but the machine's: the job is that of whoever simulates. */
+  /**
+   * No bound but the machine's and {@code TRIBUTARY_REQUIRE}: the job is that of whoever simulates.
+   */
   public static final SiteTerms NONE =
       new SiteTerms(null, lenient().leastCell(1).build(), Set.of(), List.of());
 
@@ -32,17 +35,28 @@ public record SiteTerms(
         .maxModelBytes(8L << 30)
         .maxBaseBytes(BaseModel.MAX_BYTES + (8L << 30))
         .maxStepsPerTask(1_000_000_000_000L)
-        .pooledCells(true)
-        .sharedNoise(true)
-        .unmaskedHistograms(true);
+        .sharedNoise(true);
+  }
+
+  @Override
+  public SitePolicy policy() {
+    return simulated(policy);
+  }
+
+  /** A simulated site that states no requirement has {@code TRIBUTARY_REQUIRE}, or else none. */
+  public static SitePolicy simulated(SitePolicy policy) {
+    return policy.orRequiring(Requirement.ofEnvironment().orElse(Requirement.NOTHING));
   }
 
   /** Keeps the keys of a policy that change what a site sends. */
   public static SitePolicy inRounds(SitePolicy policy) {
+    Requirement require = simulated(policy).require();
     return lenient()
+        .require(require)
+        .analyses(policy.analyses())
         .leastCell(policy.leastCell())
         .metrics(policy.metrics())
-        .statistics(true)
+        .statistics(require == Requirement.NOTHING ? Boolean.TRUE : policy.statistics())
         .build();
   }
 

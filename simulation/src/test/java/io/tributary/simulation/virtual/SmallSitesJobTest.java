@@ -10,6 +10,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobStage;
@@ -268,7 +269,8 @@ class SmallSitesJobTest extends Consortium {
   void largeSitesHaveTheirOwnScoresBesideThreeSmallOnesUnlessTheirPolicyWantsMasks(
       boolean wantsMasks) {
     cases.putAll(Map.of("a", 50, "d", 40, "e", 0));
-    policyOfD = SitePolicy.builder().leastSum(wantsMasks ? 3 : null).build();
+    policyOfD =
+        SitePolicy.builder().require(wantsMasks ? Requirement.SECURE_AGGREGATION : null).build();
     run("job", "", 5);
 
     assertThat(scoredAlone()).isEqualTo(wantsMasks ? List.of("a") : List.of("a", "d"));
@@ -298,19 +300,6 @@ class SmallSitesJobTest extends Consortium {
     assertThat(row().spec().privacy().leastCell()).isEqualTo(15);
     assertThat(plan(4, "privacy: {masked: true, least-cell: 10}").checks().get("d").refusal())
         .contains("policy.least-cell is 15");
-  }
-
-  @Test
-  void aSiteThatCountsItsOwnCellsIsNotDroppedWithoutTheLeadsChoice() throws Exception {
-    cases.put("d", 50);
-    policyOfD = SitePolicy.builder().pooledCells(false).build();
-    PlanView plan = plan(4, "");
-    assertThat(plan.costs())
-        .singleElement()
-        .asString()
-        .contains("d: this site counts its own cells");
-    assertThat(plan.alternatives().get(0).keys())
-        .isEqualTo("privacy: {masked: true, least-cell: 10}");
   }
 
   @Test
