@@ -41,7 +41,7 @@ final class HelpGroups {
   private static final Group TABLE =
       new Group(
           "Reading a table",
-          "--delimiter --quotes --encoding --decimal-comma --decimal-point --missing-values --sheet --header-line --footer-rows");
+          "--delimiter --quotes --encoding --decimal-comma --decimal-point --missing-values --sheet --hidden-rows --header-line --footer-rows");
   private static final Group MAPPING = new Group("Other names of columns", "--config --dataset");
   private static final Group REMOTE =
       new Group("From another machine", "--coordinator --identity --https-ca");

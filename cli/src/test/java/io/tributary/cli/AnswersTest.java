@@ -153,6 +153,18 @@ class AnswersTest {
   }
 
   @Test
+  void anEmptyRowKeepsItsPlaceAndFailsNothing() throws IOException {
+    here.write("gaps.csv", "instruction,input\n,\ngo on,3\n");
+    here.write("gaps.txt", "\ngo on\n");
+    here.write("holes.jsonl", "{}\n{\"prompt\": \"go on\"}\n");
+    for (String data : List.of("gaps.csv", "gaps.txt", "holes.jsonl")) {
+      assertThat(predicted(0, data, ""))
+          .map(row -> row.get("prediction").isNull())
+          .containsExactly(true, false);
+    }
+  }
+
+  @Test
   void evaluateScoresWholeAnswersAndTheirFieldsBySubgroup() throws IOException {
     here.write(
         "test.jsonl",

@@ -236,6 +236,10 @@ class VisionTest {
         .extracting(row -> row.get("note"))
         .asString()
         .contains("3.png cannot be read");
+    here.write("new.csv", "id,file\n1,scans/1.png\n,\n3,scans/2.png\n");
+    assertThat(predict(ImageSites.VIT, "~new.csv"))
+        .map(row -> row.get("id") + row.get("note"))
+        .containsExactly("1", "no image", "3");
     Files.delete(directory.resolve("scans/5.png"));
     assertThat(here.run(1, simulate))
         .contains("labels.csv line 7: the image scans/5.png is missing");

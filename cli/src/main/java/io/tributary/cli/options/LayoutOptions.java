@@ -32,6 +32,13 @@ public final class LayoutOptions {
   private String sheet;
 
   @Option(
+      names = "--hidden-rows",
+      arity = "1",
+      paramLabel = "true|false",
+      description = "Whether a workbook's hidden and filtered rows are read. Default: an error.")
+  private Boolean hiddenRows;
+
+  @Option(
       names = "--header-line",
       paramLabel = "N",
       description = "The line with the names of the columns, from 1. Default: detected.")
@@ -99,6 +106,7 @@ public final class LayoutOptions {
     keys.put("encoding", encoding);
     keys.put("delimiter", delimiter);
     keys.put("sheet", sheet);
+    keys.put("hidden-rows", hiddenRows);
     keys.put("image", image);
     keys.put("header-line", headerLine);
     keys.put("footer-rows", footerRows);

@@ -3,26 +3,27 @@ package io.tributary.cli.predict;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.files.FileFormats;
-import io.tributary.client.data.files.Rows;
 import io.tributary.client.data.files.SourceKeys;
+import io.tributary.client.data.files.TableFiles;
 import io.tributary.client.data.images.ImageColumns;
 import io.tributary.client.data.images.ImageListing;
 import io.tributary.common.usage.Require;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The images that {@code predict} answers. */
 @NullMarked
 final class ImageRows {
   private ImageRows() {}
 
-  /** A file, and the cells that stand before its answers. */
-  record Row(Path file, List<String> cells) {}
+  /** A file, and the cells that stand before its answers. An empty row has no file. */
+  record Row(@Nullable Path file, List<String> cells) {}
 
   /** The files to answer, and the names of their cells. */
   record Asked(List<String> names, List<Row> rows) {}
@@ -51,18 +52,22 @@ final class ImageRows {
     }
     List<String> names = new ArrayList<>();
     List<List<String>> cells = new ArrayList<>();
-    Rows.ofTable(
-        source,
-        DataLimits.standard(),
-        header -> {
+    new TableFiles(source, DataLimits.standard())
+        .keepingEmptyRows()
+        .read(header -> {
           names.addAll(header);
           return (file, line, row) -> cells.add(List.of(row));
         });
-    Require.that(cells.size() == files.size(), path + " has changed while it was read: try again");
-    return new Asked(
-        names,
-        IntStream.range(0, files.size())
-            .mapToObj(at -> new Row(files.get(at), cells.get(at)))
-            .toList());
+    Require.that(
+        cells.stream().filter(ImageRows::hasValue).count() == files.size(),
+        path + " has changed while it was read: try again");
+    Iterator<Path> listed = files.iterator();
+    List<Row> rows = new ArrayList<>();
+    cells.forEach(row -> rows.add(new Row(hasValue(row) ? listed.next() : null, row)));
+    return new Asked(names, rows);
+  }
+
+  private static boolean hasValue(List<String> cells) {
+    return !cells.stream().allMatch(String::isBlank);
   }
 }

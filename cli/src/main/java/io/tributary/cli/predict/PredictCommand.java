@@ -147,6 +147,7 @@ final class PredictCommand extends Verb {
   private boolean ofAnalysis;
   private long rows;
   private long unanswered;
+  private long emptyPrompts;
   private Optional<String> misfit = Optional.empty();
 
   @Override
@@ -237,7 +238,7 @@ final class PredictCommand extends Verb {
               "warning: %s of %s rows have no answer; the column note says why%n",
               unanswered, rows);
     }
-    return unanswered == rows || (writes && unanswered > 0)
+    return unanswered == rows || (writes && unanswered > emptyPrompts)
         ? UserErrorException.Kind.FAILED.exitCode()
         : 0;
   }
@@ -259,6 +260,7 @@ final class PredictCommand extends Verb {
     LiveLine.show("reading " + data.getFileName());
     PromptRows prompts = new PromptRows(tables.prompts(data, text), this::warn);
     rows = prompts.count();
+    emptyPrompts = prompts.empty();
     unanswered = new PromptAnswers(prompts, answers).write(asked, longest, out, out(), err());
   }
 
@@ -273,13 +275,21 @@ final class PredictCommand extends Verb {
             Parts<ImageRows.Row> parts =
                 new Parts<>(part -> {
                   var answers =
-                      predictor.predictFrames(part.stream().map(ImageRows.Row::file).toList());
-                  for (int i = 0; i < part.size(); i++) {
-                    for (int frame = 0; frame < answers.get(i).size(); frame++) {
+                      predictor
+                          .predictFrames(
+                              part.stream()
+                                  .map(ImageRows.Row::file)
+                                  .filter(Objects::nonNull)
+                                  .toList())
+                          .iterator();
+                  for (ImageRows.Row row : part) {
+                    List<Prediction> frames =
+                        row.file() == null
+                            ? List.of(new Prediction.Unanswered("no image"))
+                            : answers.next();
+                    for (int frame = 0; frame < frames.size(); frame++) {
                       csv.add(
-                          with(part.get(i).cells(), Integer.toString(frame + 1)),
-                          answers.get(i).get(frame),
-                          "");
+                          with(row.cells(), Integer.toString(frame + 1)), frames.get(frame), "");
                     }
                   }
                   shown.at("answering image", done.addAndGet(part.size()), images.rows().size());

@@ -76,7 +76,7 @@ public final class SimulateCommand extends Verb {
           ("--data --test --config --sites --site-column --partition --dropout --masks --compare --seed --rounds"
                   + " --cohort --quorum --threads --precision --workers --decimal-comma --encoding --resize"
                   + " --initial-weights --kind --output --text --label --policy"
-                  + " --decimal-point --delimiter --sheet --header-line --footer-rows --quotes --missing-values")
+                  + " --decimal-point --delimiter --sheet --hidden-rows --header-line --footer-rows --quotes --missing-values")
               .split(" ", -1));
 
   /** If a table is a query, these choose the query and the jar of its driver. */

@@ -57,6 +57,8 @@ import java.util.stream.Stream;
  * @param missingValues what marks a missing value in every column, beside the usual markers
  * @param chat where a row holds its conversation; null to detect whether it holds one
  * @param image the column with the names of image files, relative to the table; or null
+ * @param hiddenRows whether a workbook's hidden and filtered rows are read; null makes them an
+ *     error
  */
 public record DataSource(
     String path,
@@ -78,7 +80,8 @@ public record DataSource(
     Boolean quotes,
     @JsonDeserialize(contentUsing = Word.class) List<String> missingValues,
     ChatColumns chat,
-    @JsonDeserialize(using = Word.class) String image) {
+    @JsonDeserialize(using = Word.class) String image,
+    Boolean hiddenRows) {
   /** The default of {@code data.encoding}. */
   public static final String UTF_8 = "utf-8";
 
@@ -194,6 +197,7 @@ public record DataSource(
       requireFit(format, text, label, labels, delimiter, header);
       if (format != DataFormat.CSV) {
         refuseUnused("sheet", sheet, format, "csv");
+        refuseUnused("hidden-rows", hiddenRows, format, "csv");
         refuseUnused("header-line", headerLine, format, "csv");
         refuseUnused("footer-rows", footerRows, format, "csv");
         refuseUnused("quotes", quotes, format, "csv");
@@ -268,6 +272,7 @@ public record DataSource(
                       "delimiter",
                       "header",
                       "sheet",
+                      "hidden-rows",
                       "header-line",
                       "footer-rows",
                       "quotes");
@@ -471,6 +476,7 @@ public record DataSource(
     private List<String> missingValues;
     private ChatColumns chat;
     private String image;
+    private Boolean hiddenRows;
 
     private Builder() {}
 
@@ -574,6 +580,11 @@ public record DataSource(
       return this;
     }
 
+    public Builder hiddenRows(Boolean hiddenRows) {
+      this.hiddenRows = hiddenRows;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public DataSource build() {
       return new DataSource(
@@ -596,7 +607,8 @@ public record DataSource(
           quotes,
           missingValues,
           chat,
-          image);
+          image,
+          hiddenRows);
     }
   }
 }

@@ -114,7 +114,14 @@ public record DataOptions(
     if (keys.get("format") != DataFormat.CSV) {
       keys.keySet()
           .removeAll(
-              Set.of("delimiter", "header", "sheet", "header-line", "footer-rows", "quotes"));
+              Set.of(
+                  "delimiter",
+                  "header",
+                  "sheet",
+                  "hidden-rows",
+                  "header-line",
+                  "footer-rows",
+                  "quotes"));
     }
     if (resize != null) {
       keys.put("resize", size());

@@ -22,11 +22,14 @@ import java.util.stream.IntStream;
 public final class BinaryRows implements RawRow.Source, Closeable {
   private final CellRows rows;
   private final int firstLine;
+  private final Boolean readsHidden; // null if the source does not say
+  private EmptyRows empty = new EmptyRows(false);
   private long line;
   private boolean ended;
 
   private BinaryRows(CellRows rows, DataSource source) {
     this.rows = rows;
+    this.readsHidden = source.hiddenRows();
     this.firstLine = rows.namesColumns() ? 1 : Objects.requireNonNullElse(source.headerLine(), 1);
   }
 
@@ -69,6 +72,15 @@ public final class BinaryRows implements RawRow.Source, Closeable {
     return object;
   }
 
+  /** A row without a value, as {@link #object} would give it. */
+  static Map<String, JsonRows.Value> emptyObject(RawRow header) {
+    Map<String, JsonRows.Value> object = new LinkedHashMap<>();
+    for (String name : header.cells()) {
+      object.put(name, new JsonRows.Value(JsonToken.VALUE_STRING, "", null));
+    }
+    return object;
+  }
+
   /** Says what a binary file is, where only text can be read. */
   public static void requireText(Path file, DataSource source) throws IOException {
     try (BinaryRows binary = open(file, source).orElse(null)) {
@@ -92,19 +104,32 @@ public final class BinaryRows implements RawRow.Source, Closeable {
     return !rows.namesColumns();
   }
 
+  /** Has the empty rows noted, which {@link #next} leaves out. */
+  BinaryRows noting(EmptyRows into) {
+    empty = into;
+    return this;
+  }
+
   @Override
   public RawRow next() throws IOException {
     try {
       while (!ended) {
         Optional<List<String>> cells = rows.next();
         ended = cells.isEmpty();
-        if (!ended && ++line >= firstLine) {
-          BitSet numbers = new BitSet();
-          IntStream.range(0, cells.get().size()).filter(rows::isNumber).forEach(numbers::set);
-          RawRow row = new RawRow(line, line, cells.get().toArray(String[]::new), numbers, null);
-          if (row.extent() > 0) {
-            return row;
-          }
+        if (ended || ++line < firstLine || (rows.isHidden() && Boolean.FALSE.equals(readsHidden))) {
+          continue;
+        }
+        BitSet numbers = new BitSet();
+        IntStream.range(0, cells.get().size()).filter(rows::isNumber).forEach(numbers::set);
+        RawRow row = new RawRow(line, line, cells.get().toArray(String[]::new), numbers, null);
+        if (row.extent() == 0) {
+          empty.note(line, true);
+        } else if (rows.isHidden() && readsHidden == null) {
+          throw new IOException(
+              "row %d is hidden or filtered out: state data.hidden-rows: false (--hidden-rows false) to leave such rows out, or true to read them"
+                  .formatted(line));
+        } else {
+          return row;
         }
       }
       return null;

@@ -20,6 +20,7 @@ final class CsvRows implements RawRow.Source, Closeable {
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
   private final long skipped;
+  private EmptyRows empty = new EmptyRows(false);
   private boolean ended;
 
   /** Reads from the dialect's first line on. The caller closes {@code in} if this fails. */
@@ -41,6 +42,12 @@ final class CsvRows implements RawRow.Source, Closeable {
             .get()
             .parse(limit);
     records = parser.iterator();
+  }
+
+  /** Has the empty rows noted, which {@link #next} leaves out. */
+  CsvRows noting(EmptyRows into) {
+    empty = into;
+    return this;
   }
 
   /** What follows some lines, whatever quotes they hold. */
@@ -77,6 +84,7 @@ final class CsvRows implements RawRow.Source, Closeable {
         if (row.extent() > 0) {
           return row;
         }
+        empty.note(line, row.width() > 1);
       } catch (UncheckedIOException e) {
         ended = true;
         return new RawRow(line, line, new String[0], null, fault(e.getCause()));

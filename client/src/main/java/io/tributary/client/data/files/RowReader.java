@@ -47,6 +47,7 @@ public final class RowReader {
   private final Map<Path, FileLayout> layouts = new LinkedHashMap<>();
   private BitSet numbers;
   private boolean foundSummary;
+  private boolean keepsEmptyRows;
   private String person; // of the row at hand; null if its cells are not in their places
   private Supplier<List<String>> likelyIds = List::of; // of that row
 
@@ -73,6 +74,16 @@ public final class RowReader {
     this.errors = errors;
     this.damaged = damaged;
     this.blanks = new BlankRows(damaged, blank);
+  }
+
+  /** Hands on rows without a value too, for answers that are matched to rows by position. */
+  public RowReader keepingEmptyRows() {
+    keepsEmptyRows = true;
+    return this;
+  }
+
+  boolean keepsEmptyRows() {
+    return keepsEmptyRows;
   }
 
   /** Reports a row that its reader cannot use. */
@@ -192,15 +203,20 @@ public final class RowReader {
         return false;
       }
       layouts.put(file, new FileLayout(file.toString(), binary.description(), null, null, null, 0));
-      RawRow header = binary.next();
+      EmptyRows empty = new EmptyRows(keepsEmptyRows);
+      RawRow header = binary.noting(empty).next();
       requireColumns(header.width());
+      Rows.Sink<String[]> blank =
+          (in, line, cells) -> sink.row(in, line, BinaryRows.emptyObject(header));
       for (RawRow row = binary.next(); row != null; row = binary.next()) {
         try {
+          empty.putBack(file, row.line(), header.width(), blank);
           withPersons(sink, this::personOf).row(file, row.line(), binary.object(header, row));
         } catch (BadTextException e) {
           bad.row(file, row.line(), e.getMessage());
         }
       }
+      empty.putBack(file, Long.MAX_VALUE, header.width(), blank);
       return true;
     }
   }
@@ -223,10 +239,11 @@ public final class RowReader {
 
   /** Reads CSV or a binary table, whichever the file holds. */
   public void cells(Path file, Rows.Header header) throws IOException {
+    EmptyRows empty = new EmptyRows(keepsEmptyRows);
     try (BinaryRows binary = BinaryRows.open(file, source).orElse(null)) {
       if (binary != null) {
-        TableHead head = new TableHead(binary, source, binary.isSheet());
-        int footer = copy(file, head, null, header);
+        TableHead head = new TableHead(binary.noting(empty), source, binary.isSheet());
+        int footer = copy(file, head, null, empty, binary.isSheet(), header);
         boolean sheet = binary.isSheet() && !head.isEmpty();
         layouts.put(
             file,
@@ -248,7 +265,7 @@ public final class RowReader {
       RawRow.Source rows =
           damaged.areBlanked()
               ? new ResumingRows(in, dialect, limits.maxRowChars(), swallowing(file, dialect))
-              : new CsvRows(in, dialect, limits.maxRowChars());
+              : new CsvRows(in, dialect, limits.maxRowChars()).noting(empty);
       TableHead head = new TableHead(rows, source, true);
       // A header is no record, so it is refused under privacy too.
       if (!head.isEmpty()
@@ -256,7 +273,7 @@ public final class RowReader {
               .anyMatch(name -> DataText.isDamaged(name) || name.indexOf(0) >= 0)) {
         throw DataText.wrongEncoding(in.encoding(), head.first().line());
       }
-      int footer = copy(file, head, dialect, header);
+      int footer = copy(file, head, dialect, empty, false, header);
       layouts.put(
           file,
           new FileLayout(
@@ -306,9 +323,16 @@ public final class RowReader {
    * Hands on the header and the rows of data.
    *
    * @param dialect null for a binary table, whose cells cannot slip into another column
+   * @param isSheet whether the table ends with its last value, since empty rows follow in any case
    * @return the number of rows in the footer
    */
-  private int copy(Path file, TableHead head, CsvDialect dialect, Rows.Header header)
+  private int copy(
+      Path file,
+      TableHead head,
+      CsvDialect dialect,
+      EmptyRows empty,
+      boolean isSheet,
+      Rows.Header header)
       throws IOException {
     if (head.isEmpty()) {
       RawRow broken = head.next();
@@ -334,8 +358,11 @@ public final class RowReader {
                 ? Integer.valueOf(0)
                 : source.footerRows(),
             names.size(),
+            empty,
             (row, warning) -> warnings.warn(file, row.line(), warning));
+    empty.beginAfter(SourceKeys.hasHeader(source) ? head.first().lastLine() : 0);
     for (RawRow row = rows.next(); row != null; row = rows.next()) {
+      empty.putBack(file, row.line(), names.size(), sink);
       RawRow atHand = row;
       likelyIds = () -> likelyCells(atHand, ids, width);
       if (row.fault() != null) {
@@ -348,6 +375,9 @@ public final class RowReader {
         numbers = row.numbers();
         sink.row(file, row.line(), fitted(row.cells(), names.size()));
       }
+    }
+    if (!isSheet) {
+      empty.putBack(file, rows.firstLine(), names.size(), sink);
     }
     blanks.endFile(file);
     foundSummary |= rows.foundSummary();

@@ -52,6 +52,12 @@ public final class TableFiles {
     this.storesNumber = column -> false;
   }
 
+  /** See {@link RowReader#keepingEmptyRows}. */
+  public TableFiles keepingEmptyRows() {
+    reader.keepingEmptyRows();
+    return this;
+  }
+
   /** See {@link Rows#ofTable}. */
   public void read(Rows.Header header) {
     if (source.database() != null) {
@@ -117,7 +123,7 @@ public final class TableFiles {
             cells[c] = value == null ? "" : value.cell();
             numbers.set(c, value != null && value.kind().isNumeric());
           }
-          if (!Stream.of(cells).allMatch(String::isBlank)) {
+          if (reader.keepsEmptyRows() || !Stream.of(cells).allMatch(String::isBlank)) {
             into.row(in, line, cells);
           }
         });

@@ -23,6 +23,7 @@ final class TableFooter implements RawRow.Source {
   private final Integer stated;
   private final int width;
   private final SummaryRows summaries;
+  private final EmptyRows empty;
   private final BiConsumer<RawRow, String> warnings;
   private final Deque<RawRow> held = new ArrayDeque<>();
   private long heldChars;
@@ -32,10 +33,16 @@ final class TableFooter implements RawRow.Source {
   private boolean foundSummary;
 
   /** With null for a footer that is to be detected. */
-  TableFooter(RawRow.Source rows, Integer stated, int width, BiConsumer<RawRow, String> warnings) {
+  TableFooter(
+      RawRow.Source rows,
+      Integer stated,
+      int width,
+      EmptyRows empty,
+      BiConsumer<RawRow, String> warnings) {
     this.rows = rows;
     this.stated = stated;
     this.width = width;
+    this.empty = empty;
     this.summaries = new SummaryRows(width);
     this.warnings = warnings;
   }
@@ -53,6 +60,7 @@ final class TableFooter implements RawRow.Source {
         above = row;
         return row;
       }
+      empty.note(row.line(), true); // or the rows below it would move up
       warnLeftOut(row, "a row of subtotals is");
     }
     RawRow first = held.peek();
@@ -126,6 +134,11 @@ final class TableFooter implements RawRow.Source {
 
   boolean foundSummary() {
     return foundSummary;
+  }
+
+  /** The footer's first line, once all others are read. */
+  long firstLine() {
+    return held.isEmpty() ? Long.MAX_VALUE : held.element().line();
   }
 
   /** The rows of the footer, once all others are read. */

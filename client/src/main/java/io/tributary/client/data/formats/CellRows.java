@@ -29,6 +29,9 @@ public interface CellRows extends Closeable {
   /** Whether the file stores this cell of the latest row as a number, and not as text. */
   boolean isNumber(int column);
 
+  /** Whether a spreadsheet does not show the latest row, as when a filter hides it. */
+  boolean isHidden();
+
   /** The list in this cell of the latest row, if it was opened {@link BinaryTables#withLists}. */
   Optional<JsonNode> list(int column);
 }

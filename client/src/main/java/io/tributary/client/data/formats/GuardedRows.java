@@ -91,6 +91,11 @@ final class GuardedRows implements CellRows {
         && Double.isFinite(number.doubleValue());
   }
 
+  @Override
+  public boolean isHidden() {
+    return rows.isHidden();
+  }
+
   boolean hasLists() {
     return rows.hasLists();
   }

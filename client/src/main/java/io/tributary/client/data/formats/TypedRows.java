@@ -16,6 +16,11 @@ interface TypedRows extends Closeable {
   /** The next row of numbers, texts, truth values, dates and times; null is a missing value. */
   Optional<Object[]> next() throws IOException;
 
+  /** See {@link CellRows#isHidden}. */
+  default boolean isHidden() {
+    return false;
+  }
+
   /** Whether some values are lists, as JSON. */
   default boolean hasLists() {
     return false;

@@ -44,6 +44,7 @@ final class WorkbookRows implements TypedRows {
   private Row ahead;
   private int line;
   private int width;
+  private boolean hidden;
 
   private WorkbookRows(ReadableWorkbook workbook, String wanted, boolean placeholders)
       throws IOException {
@@ -86,7 +87,8 @@ final class WorkbookRows implements TypedRows {
       ahead = rows.next();
       FormatLimits.atMost(ahead.getRowNum(), MAX_ROWS, "rows");
     }
-    if (++line < ahead.getRowNum()) {
+    hidden = ++line >= ahead.getRowNum() && ahead.isHidden();
+    if (line < ahead.getRowNum()) {
       return Optional.of(new Object[width]); // so that lines are counted as Excel shows them
     }
     Object[] values = new Object[ahead.getCellCount()];
@@ -96,6 +98,11 @@ final class WorkbookRows implements TypedRows {
     }
     ahead = null;
     return Optional.of(Arrays.copyOf(values, width));
+  }
+
+  @Override
+  public boolean isHidden() {
+    return hidden;
   }
 
   private boolean lacksResult(Cell cell) {

@@ -47,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -178,11 +179,22 @@ public final class Table {
 
   /** Reads a table, and if it is exact keeps its numbers as doubles, in twice the memory. */
   public static Table read(DataSource source, DataLimits limits, boolean exact) {
-    return read(source, limits, exact, Long.MAX_VALUE);
+    return read(source, limits, empty -> empty.exact = exact);
   }
 
-  /** Surveys all rows, and keeps the first ones, up to so many cells. */
-  static Table read(DataSource source, DataLimits limits, boolean exact, long maxCells) {
+  /** Surveys all rows, also the empty ones, and keeps the first, up to so many cells. */
+  static Table toAnswer(DataSource source, DataLimits limits, long maxCells) {
+    return read(
+        source,
+        limits,
+        empty -> {
+          empty.exact = true;
+          empty.maxCells = maxCells;
+          empty.reader.keepingEmptyRows();
+        });
+  }
+
+  private static Table read(DataSource source, DataLimits limits, Consumer<Table> setUp) {
     if (SourceKeys.holdsImages(source)) {
       return ofImages(source, limits, null, DamagedRecords.REFUSED);
     }
@@ -191,8 +203,7 @@ public final class Table {
             source,
             limits,
             empty -> {
-              empty.exact = exact;
-              empty.maxCells = maxCells;
+              setUp.accept(empty);
               return empty::begin;
             });
     return table.requireRows();

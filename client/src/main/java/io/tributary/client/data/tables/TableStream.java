@@ -13,8 +13,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads a table of any length in parts. It first goes through all rows, because the format of a
- * column's numbers may show only in its last ones.
+ * Reads a table of any length in parts, with its empty rows. It first goes through all rows,
+ * because the format of a column's numbers may show only in its last ones.
  */
 @NullMarked
 public final class TableStream {
@@ -31,11 +31,8 @@ public final class TableStream {
   public TableStream(DataSource source, DataLimits limits) {
     this.limits = limits;
     this.first =
-        Table.read(
-            source,
-            limits,
-            true,
-            Math.min(MAX_FIRST_CELLS, limits.heapBytes() / HEAP_BYTES_A_CELL));
+        Table.toAnswer(
+            source, limits, Math.min(MAX_FIRST_CELLS, limits.heapBytes() / HEAP_BYTES_A_CELL));
   }
 
   /** Returns the whole table, or the first rows of one with millions of cells. */
@@ -51,7 +48,7 @@ public final class TableStream {
   /** Reads the files again, and gives each part both as a table and as its cells. */
   public void forEachPart(int maxRows, BiConsumer<Table, List<String[]>> each) {
     Checks.atLeast("maxRows", maxRows, 1);
-    TableFiles files = new TableFiles(first.source(), limits);
+    TableFiles files = new TableFiles(first.source(), limits).keepingEmptyRows();
     var part =
         new Rows.Sink<String[]>() {
           private Table table = first.emptyPart();

@@ -52,7 +52,10 @@ public final class PromptRows {
     LINES
   }
 
-  /** A row as it came, and its messages without the last answer. A text is one message. */
+  /**
+   * A row as it came, and its messages without the last answer. A text is one message, and an empty
+   * row has none.
+   */
   public record Row(Map<String, JsonRows.Value> fields, List<Message> messages) {}
 
   private final DataSource source;
@@ -61,6 +64,7 @@ public final class PromptRows {
   private final Set<String> read = new LinkedHashSet<>();
   private final Set<Shape> shapes = EnumSet.noneOf(Shape.class);
   private long count;
+  private long empty;
   private boolean hasTools;
 
   /** Passes over all rows, so that a bad one is found before hours of generation. */
@@ -71,6 +75,7 @@ public final class PromptRows {
     pass(
             row -> {
               count++;
+              empty += row.messages().isEmpty() ? 1 : 0;
               hasTools |= !Message.toolsOf(row.messages()).isEmpty();
               names.addAll(row.fields().keySet());
               Require.that(
@@ -80,7 +85,7 @@ public final class PromptRows {
                       + " different keys: give all the same ones");
             })
         .forEach(warnings);
-    Require.that(count > 0, source.path() + " has no rows: name another --data");
+    Require.that(count > empty, source.path() + " has no rows: name another --data");
     Require.that(
         shapes.size() == 1,
         source.path() + " has both prompts and plain texts: answer each kind by itself");
@@ -88,6 +93,11 @@ public final class PromptRows {
 
   public long count() {
     return count;
+  }
+
+  /** How many of the rows ask nothing. */
+  public long empty() {
+    return empty;
   }
 
   public boolean hasTools() {
@@ -123,17 +133,19 @@ public final class PromptRows {
         if (ConversationFiles.format(file, source).hasRows()) {
           RowReader rows =
               new RowReader(
-                  source,
-                  DataLimits.builder().maxFileBytes(1L << 60).build(),
-                  problems,
-                  PromptRows::refuse);
+                      source,
+                      DataLimits.builder().maxFileBytes(1L << 60).build(),
+                      problems,
+                      PromptRows::refuse)
+                  .keepingEmptyRows();
           ConversationFiles.rows(
               file,
               source,
               stated,
               rows,
               (in, line, header) -> {},
-              (in, line, row) -> sink.accept(new Row(row, messages(row))));
+              (in, line, row) ->
+                  sink.accept(new Row(row, isEmpty(row) ? List.of() : messages(row))));
         } else {
           shapes.add(Shape.LINES);
           TextRows.read(
@@ -143,7 +155,9 @@ public final class PromptRows {
                   sink.accept(
                       new Row(
                           Map.of(TextColumns.TEXT, cell(row.text().text())),
-                          List.of(Message.of(Role.USER, row.text().text())))));
+                          row.text().text().isBlank()
+                              ? List.of()
+                              : List.of(Message.of(Role.USER, row.text().text())))));
         }
       } catch (BadTextException e) {
         throw DataErrors.failed(file + " " + e.getMessage(), e);
@@ -156,6 +170,10 @@ public final class PromptRows {
 
   private static void refuse(Path file, long line, String problem) {
     throw UserErrorException.failed(file + ", line " + line + ": " + problem);
+  }
+
+  private static boolean isEmpty(Map<String, JsonRows.Value> row) {
+    return row.values().stream().allMatch(value -> value.tree() == null && value.cell().isBlank());
   }
 
   private List<Message> messages(Map<String, JsonRows.Value> row) throws BadTextException {

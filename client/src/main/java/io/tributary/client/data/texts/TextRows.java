@@ -104,7 +104,8 @@ public final class TextRows {
   }
 
   private void readFile(Path file, DataProblems warnings) throws IOException {
-    RowReader rows = new RowReader(source, DataLimits.standard(), warnings, TextRows::refuse);
+    RowReader rows =
+        new RowReader(source, DataLimits.standard(), warnings, TextRows::refuse).keepingEmptyRows();
     switch (source.format()) {
       case CONLL ->
           rows.sentences(
@@ -177,13 +178,11 @@ public final class TextRows {
         if (lines.tooLong()) {
           refuse(file, number, "the line is longer than " + most + " characters: split it");
         }
-        if (!line.isBlank()) {
-          emit(
-              file,
-              number,
-              Map.of(TextColumns.TEXT, line),
-              new AnnotatedText(line, null, Markup.NONE));
-        }
+        emit(
+            file,
+            number,
+            Map.of(TextColumns.TEXT, line),
+            new AnnotatedText(line, null, Markup.NONE));
       }
     }
   }
