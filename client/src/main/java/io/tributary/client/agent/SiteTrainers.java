@@ -194,6 +194,11 @@ public final class SiteTrainers implements LocalTrainer {
   }
 
   @Override
+  public long[] personsByClass(JobSpec job) {
+    return trainer(job).personsByClass(job);
+  }
+
+  @Override
   public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     return trainer(task.job()).headSums(task, census, control);
   }

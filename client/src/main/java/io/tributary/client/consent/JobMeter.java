@@ -144,7 +144,14 @@ public final class JobMeter {
 
   /** A noisy head needs all its exchanges, so stored answers that are sent again get room too. */
   private static long maxExchanges(JobSpec job, SitePolicy policy) {
-    Release sums = RoundProgram.of(job).headSums().orElseThrow();
+    RoundProgram program = RoundProgram.of(job);
+    Release sums = program.headSums().filter(each -> each.payload().hasNoise()).orElse(null);
+    if (sums == null) {
+      return program.releases().stream()
+          .filter(each -> each.payload().isExchange())
+          .mapToLong(Release::maxCount)
+          .sum();
+    }
     long affordable =
         policy.maxBytes() == null
             ? Long.MAX_VALUE
@@ -153,7 +160,7 @@ public final class JobMeter {
                         ? job.rounds() * job.sizes().updateBytes()
                         : 0))
                 / sums.maxBytes();
-    return sums.payload().hasNoise() ? Math.min(2L * sums.maxCount(), affordable) : sums.maxCount();
+    return Math.min(2L * sums.maxCount(), affordable);
   }
 
   private static Used used(Path file) throws IOException {

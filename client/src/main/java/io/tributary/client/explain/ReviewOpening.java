@@ -77,6 +77,11 @@ public final class ReviewOpening {
             case UPDATE, NOISY_UPDATE, NOISY_GRADIENTS -> ofUpdates(job, release, leaving);
             case HEAD_SUMS, NOISY_HEAD_SUMS -> HeadSumsReview.sentences(job, release);
             case ANALYSIS_SUMS -> ofAnalysis(job);
+            case CLASS_COUNTS ->
+                List.of(
+                    Disclosure.CLASS_COUNTS.text(),
+                    "The model learns none that fewer than %d persons of all sites have."
+                        .formatted(job.privacy().leastCell()));
           });
     }
     if (program.evaluation() == RoundProgram.Evaluation.STATISTICS) {

@@ -93,7 +93,7 @@ final class Batches {
     evaluates = false;
     classWeights = ClassWeights.of(local.classWeights(), task.job().data().classNames());
     if (model instanceof TableConfig pictures) {
-      ScaledRows rows = data.trainingRows(task.job(), pictures);
+      ScaledRows rows = data.trainingRows(task);
       RowOrder order = new RowOrder(rows.count(), task.batchSeed());
       RandomGenerator dropout = RowOrder.dropout(task.batchSeed());
       examples = rows.count();
@@ -104,7 +104,7 @@ final class Batches {
             return pictures(pictures, rows, chosen, dropout);
           };
     } else {
-      ExampleSource texts = data.examples(task.job());
+      ExampleSource texts = data.examples(task);
       BatchStream stream = new BatchStream(texts, task.batchSeed());
       TokenBatch batch = TokenBatch.of((TransformerConfig) model, size);
       examples = texts.trainingCount();

@@ -355,6 +355,11 @@ public final class TorchTrainer implements LocalTrainer {
   }
 
   @Override
+  public long[] personsByClass(JobSpec job) {
+    return own.personsByClass(job);
+  }
+
+  @Override
   public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     return own.headSums(task, census, control);
   }

@@ -32,6 +32,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.CountingProgram;
 import io.tributary.common.program.Exchanges;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
@@ -177,6 +178,7 @@ public final class ClientTraining {
                   : sums(order, masks, headSums(order, weights, control));
           case NOISY_HEAD_SUMS -> noisySums(order, masks, noisy.headSums(order, weights, control));
           case NOISY_GRADIENTS -> noisySums(order, masks, noisy.gradients(order, weights, control));
+          case CLASS_COUNTS -> sums(order, masks, classCounts(order.terms().job()));
           case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
         };
     control.checkNotCancelled();
@@ -270,7 +272,10 @@ public final class ClientTraining {
     boolean census = order.stage().isCensus();
     HeadShape shape = Exchanges.layer(job).shape();
     long[] words =
-        trainer.headSums(new EvaluationTask(job, order.id().round(), weights), census, control);
+        trainer.headSums(
+            new EvaluationTask(job, order.id().round(), weights, order.stage().leftOut()),
+            census,
+            control);
     if (job.masksUpdates() && !storage.isSimulated()) {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }
@@ -279,6 +284,10 @@ public final class ClientTraining {
         .upload(census)
         .values(
             PooledAnswers.allowed(HeadSums.read(shape, census, words), datasets.policyFor(job)));
+  }
+
+  private long[] classCounts(JobSpec job) {
+    return CountingProgram.format(job).split(trainer.personsByClass(job));
   }
 
   private long[] pooledSums(TaskOrder order, float[] weights, TaskControl control)

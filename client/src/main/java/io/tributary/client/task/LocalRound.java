@@ -21,6 +21,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.OptionalDouble;
 
@@ -43,6 +44,7 @@ final class LocalRound implements Algorithm.Site {
   private final int round;
   private final int sequence; // of the receipt, which counts exchanges too
 
+  private final BitSet leftOut;
   private final LocalTrainer trainer;
   private final TaskControl control;
   private final float[] serverVector;
@@ -62,6 +64,7 @@ final class LocalRound implements Algorithm.Site {
     this.site = site;
     this.round = order.stage().round();
     this.sequence = order.id().round();
+    this.leftOut = order.stage().leftOut();
     this.trainer = trainer;
     this.control = control;
     this.steps = terms.plan().steps();
@@ -78,6 +81,9 @@ final class LocalRound implements Algorithm.Site {
 
   /** Trains, and keeps the state that goes with the update. */
   TrainedUpdate make(ClientStorage storage, String run) throws IOException {
+    if (!leftOut.isEmpty()) {
+      var unusedOrRefused = trainer.personsByClass(job); // else it would learn them all the same
+    }
     Algorithm algorithm = job.algorithmUsed();
     boolean personal = job.model().personal() != null;
     LocalState state = job.keepsStateAtSites() ? storage.state(site, run) : null;
@@ -216,7 +222,7 @@ final class LocalRound implements Algorithm.Site {
   private LocalUpdate pass(JobSpec as, float[] from, float[] correction) {
     long before = passes++;
     return trainer.train(
-        new TrainingTask(as, round, site, from, correction),
+        new TrainingTask(as, round, site, from, correction, leftOut),
         job.passes() == 1
             ? control
             : new TaskControl() {

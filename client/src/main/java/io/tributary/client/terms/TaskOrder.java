@@ -45,7 +45,7 @@ public record TaskOrder(
       throw new TaskRefusedException(objection.get());
     }
     UpdateTerms own = terms;
-    if (offered.isExchange() && program.sends(Payload.HEAD_SUMS)) {
+    if (offered.isExchange() && !terms.job().protectsRecords()) {
       own = Kinds.with(terms, "plan", new LocalPlan(1, 1, 1)); // exact sums have weight 1
     } else if (offered.kind() == Stage.Kind.TRAINING && program.sends(Payload.UPDATE)) {
       own = Kinds.with(terms, "job", Exchanges.without(terms.job()));

@@ -94,6 +94,15 @@ public interface LocalTrainer extends AutoCloseable {
   }
 
   /**
+   * Counts the persons of each class, label or tag in the training set, for a job with {@code
+   * privacy.least-cell}. A trainer that has this must honour a task's {@code leftOut}.
+   */
+  default long[] personsByClass(JobSpec job) {
+    throw new TaskRefusedException(
+        "this site's own trainer reads the data, so its classes cannot be counted for privacy.least-cell");
+  }
+
+  /**
    * Says whether this site's data could serve a job. A task of another job may run meanwhile.
    *
    * @param policy is given the plan, and may refuse it

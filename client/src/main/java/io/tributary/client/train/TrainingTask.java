@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.tls.SiteName;
+import java.util.BitSet;
 
 /**
  * One round's training at one site.
@@ -14,10 +15,17 @@ import io.tributary.common.tls.SiteName;
  *     the trainer from here on
  * @param correction that the job's algorithm adds to the gradient of every step, over the trainable
  *     tensors in layout order; null for none. A trainer that cannot must refuse
+ * @param leftOut the classes that must not be learned. It is empty for a trainer without {@link
+ *     LocalTrainer#personsByClass}
  */
 @SuppressWarnings("ArrayRecordComponent") // a record of one big array, never compared
 public record TrainingTask(
-    JobSpec job, int round, SiteName site, float[] weights, float[] correction) {
+    JobSpec job, int round, SiteName site, float[] weights, float[] correction, BitSet leftOut) {
+  /** A task that learns all classes. */
+  public TrainingTask(JobSpec job, int round, SiteName site, float[] weights, float[] correction) {
+    this(job, round, site, weights, correction, new BitSet());
+  }
+
   /** A task without a correction. */
   public TrainingTask(JobSpec job, int round, SiteName site, float[] weights) {
     this(job, round, site, weights, null);

@@ -360,7 +360,7 @@ public record JobSpec(
 
   /** How the job comes to its result. */
   public Method method() {
-    return Method.of(objective, local, privacy, schedule);
+    return Method.of(objective, data, local, privacy, schedule);
   }
 
   /** How much the job sends and keeps. */

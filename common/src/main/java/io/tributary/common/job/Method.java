@@ -27,6 +27,7 @@ public enum Method {
 
   static Method of(
       Objective objective,
+      DataRules data,
       LocalTraining local,
       @Nullable PrivacyRules privacy,
       @Nullable ScheduleRules schedule) {
@@ -39,7 +40,9 @@ public enum Method {
     } else if (local.head() == LocalTraining.Head.NOISY) {
       return NOISY_HEAD;
     }
-    return privacy == null || privacy.leastCell() == null ? SOLVED_HEAD : POOLED_TABLE;
+    return privacy == null || privacy.leastCell() == null || data.features() == null
+        ? SOLVED_HEAD
+        : POOLED_TABLE;
   }
 
   public boolean isAnalysis() {

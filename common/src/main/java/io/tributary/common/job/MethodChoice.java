@@ -25,15 +25,15 @@ record MethodChoice(Method method, LocalTraining local) {
       keys.requireFitForSchedule(objective);
     }
     keys.requireFit();
-    if (Method.of(objective, keys.local(), privacy, schedule) == Method.JOINT_STEPS) {
+    if (Method.of(objective, data, keys.local(), privacy, schedule) == Method.JOINT_STEPS) {
       keys.requireFitForJointSteps(objective);
     }
     Head head = head(keys, data, rounds);
     LocalTraining local =
         head == keys.local().head() ? keys.local() : Kinds.with(keys.local(), "head", head);
-    Method method = Method.of(objective, local, privacy, schedule);
+    Method method = Method.of(objective, data, local, privacy, schedule);
     if (privacy != null) {
-      privacy.requireSolvedTable(config, method, rounds);
+      privacy.requireFitForLeastCell(method, rounds);
       ModelSpec model = keys.model();
       boolean onlySums =
           method.solvesHead()

@@ -27,8 +27,8 @@ import java.util.Objects;
  * @param members the sites that open masked sums; default: all
  * @param sharedNoise whether each site adds only a part of the noise of the masked sums; absent if
  *     not
- * @param leastCell the fewest persons in a cell of a solved table, counted over all sites; absent
- *     if each site counts its own
+ * @param leastCell the fewest persons of a class, or in a cell of a solved table, counted over all
+ *     sites; absent if they are not counted together
  */
 public record PrivacyRules(
     Protect protect,
@@ -133,12 +133,13 @@ public record PrivacyRules(
         "it mixes the records of a batch; state model.feed-forward.balance-weight: 0");
   }
 
-  /** Refuses a least cell for the totals of any job but one solve of a table's model. */
-  void requireSolvedTable(ModelConfig model, Method method, int rounds) {
-    if (leastCell != null
-        && (!(model instanceof TableConfig) || !method.solvesHead() || rounds != 1)) {
+  void requireFitForLeastCell(Method method, int rounds) {
+    if (leastCell != null && method.isAnalysis()) {
       throw new IllegalArgumentException(
-          "privacy.least-cell is for a table's linear model that is solved in one round: leave it out, or leave out the keys that say how to train");
+          "privacy.least-cell is for a model: an analysis has analysis.least-cell");
+    } else if (method == Method.POOLED_TABLE && rounds != 1) {
+      throw new IllegalArgumentException(
+          "with privacy.least-cell, a table's linear model is solved in one round: leave out rounds");
     }
   }
 

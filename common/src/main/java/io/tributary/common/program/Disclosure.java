@@ -62,7 +62,9 @@ public enum Disclosure {
   NOISY_RANKING(
       "For a table with a rare class, the last private evaluation also sends, with noise, how well the model ranks that class."),
   NOISY_GRADIENTS(
-      "A joint step sends the sum of a secret sample's clipped gradients with noise, and the number of records. It does not send the size of the sample.");
+      "A joint step sends the sum of a secret sample's clipped gradients with noise, and the number of records. It does not send the size of the sample."),
+  CLASS_COUNTS(
+      "With privacy.least-cell, the persons of each class, label or tag leave in a masked sum before any training.");
 
   private final String text;
 
@@ -82,6 +84,7 @@ public enum Disclosure {
       case NOISY_HEAD_SUMS -> NOISY_HEAD_SUMS;
       case ANALYSIS_SUMS -> ANALYSIS_SUMS;
       case NOISY_GRADIENTS -> NOISY_GRADIENTS;
+      case CLASS_COUNTS -> CLASS_COUNTS;
     };
   }
 

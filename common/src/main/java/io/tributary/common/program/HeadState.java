@@ -101,6 +101,14 @@ public final class HeadState implements SolverState {
         : next;
   }
 
+  /**
+   * A head-only job has no other way to its first head. So its masked solve waits for a lost site,
+   * and lacks a total only once the others have agreed to begin anew without it.
+   */
+  static boolean waitsForSites(JobSpec job, int round) {
+    return job.masksUpdates() && Exchanges.areAllOf(job) && round == 1;
+  }
+
   /** Returns the outputs without a training record, once a head is solved. */
   public Optional<BitSet> untrained() {
     return solver.hasSolution() ? Optional.of(solver.untrained()) : Optional.empty();
@@ -146,7 +154,10 @@ public final class HeadState implements SolverState {
       solver.solveAgain();
     }
     if (total.isEmpty()) {
-      return solver.interrupted(offered, !job.masksUpdates());
+      boolean agreed = waitsForSites(job, round);
+      return agreed && solver.phase() == HeadSolver.Phase.CENSUS
+          ? offered
+          : solver.interrupted(offered, agreed || !job.masksUpdates());
     } else if (Exchanges.areAllOf(job) && solver.hasSolved(total.get())) {
       solver.keep();
       return offered;

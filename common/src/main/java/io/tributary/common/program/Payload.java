@@ -10,7 +10,9 @@ public enum Payload {
   NOISY_HEAD_SUMS,
   ANALYSIS_SUMS,
   /** The clipped gradients of one sample, summed and with noise. They are charged too. */
-  NOISY_GRADIENTS;
+  NOISY_GRADIENTS,
+  /** The persons of each class, always under masks. */
+  CLASS_COUNTS;
 
   public boolean isUpdate() {
     return this == UPDATE || this == NOISY_UPDATE;
@@ -18,7 +20,7 @@ public enum Payload {
 
   /** Whether its steps come on top of the job's rounds. */
   public boolean isExchange() {
-    return this == HEAD_SUMS || this == NOISY_HEAD_SUMS;
+    return this == HEAD_SUMS || this == NOISY_HEAD_SUMS || this == CLASS_COUNTS;
   }
 
   /** Whether the job's epsilon covers it. */

@@ -22,8 +22,13 @@ public sealed interface RoundProgram
         SolvingProgram,
         NoisyHeadProgram,
         PooledTableProgram,
-        AnalysisProgram {
+        AnalysisProgram,
+        CountingProgram {
   static RoundProgram of(JobSpec job) {
+    return CountingProgram.runs(job) ? new CountingProgram(ofMethod(job)) : ofMethod(job);
+  }
+
+  private static RoundProgram ofMethod(JobSpec job) {
     return switch (job.method()) {
       case ANALYSIS -> new AnalysisProgram(job);
       case LOCAL_STEPS, BALANCED_ROUNDS -> new TrainingProgram(job);
@@ -55,7 +60,8 @@ public sealed interface RoundProgram
   /**
    * What follows a checkpoint, and what has ended with it.
    *
-   * @param untrained the head's outputs of which the sums show no record; empty if they do not tell
+   * @param untrained the head's outputs of which the sums show no record, or too few; empty if they
+   *     do not tell
    * @param scores of the model, if the sums hold its validation
    */
   record Position(

@@ -99,10 +99,8 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
     if (sequence == 1 || (stage.isCensus() && !job.masksUpdates())) {
       return new RoundStep.Present(maxSites());
     }
-    // A masked solve cannot begin anew, and a head-only job has no other way to its first head.
-    return job.masksUpdates()
-        ? new RoundStep.SameAs(1, Exchanges.areAllOf(job) && stage.round() == 1)
-        : new RoundStep.SameAs(sequence - 1, false);
+    boolean waits = HeadState.waitsForSites(job, stage.round());
+    return new RoundStep.SameAs(job.masksUpdates() && !waits ? 1 : sequence - 1, waits);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.TaskOffer;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -76,6 +77,20 @@ public record Stage(
   public Stage asking(NoisyQuery query, List<Float> centreAndScale) {
     return new Stage(
         Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets, Pool.NONE);
+  }
+
+  /** Returns it with the news of which classes have enough persons. */
+  Stage told(List<Boolean> enough) {
+    return new Stage(kind, round, exchange, standardization, offsets, new Pool(0, enough));
+  }
+
+  /** Returns the classes, or the cells, that have too few persons at all sites together. */
+  public BitSet leftOut() {
+    BitSet small = new BitSet();
+    for (int i = 0; i < pool.enough().size(); i++) {
+      small.set(i, !pool.enough().get(i));
+    }
+    return small;
   }
 
   public Stage withOffsets(List<Float> others, Standardization along) {

@@ -45,6 +45,18 @@ public record TrainingProgram(JobSpec job) implements RoundProgram {
         sequence, stage, payload(), job.sizes().updateBytes(), masked, new RoundStep.Cohort());
   }
 
+  /** Only asked if a {@link CountingProgram} has added a step. */
+  @Override
+  public Optional<String> objection(int sequence, Stage offered) {
+    return offered.kind() == Stage.Kind.TRAINING
+            && offered.offsets().isEmpty()
+            && offered.round() >= 1
+            && offered.round() == sequence - 1
+            && offered.round() <= job.rounds()
+        ? Optional.empty()
+        : Optional.of("the job has no such task");
+  }
+
   @Override
   public Position after(int sequence, Checkpoint checkpoint) {
     return new Position(

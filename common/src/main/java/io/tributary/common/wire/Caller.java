@@ -40,6 +40,9 @@ public record Caller(
   /** The site's trainer can solve a head. */
   public static final String SOLVED_HEADS = "solved-heads/1";
 
+  /** The site knows {@code privacy.least-cell} in other jobs than a table's linear model. */
+  public static final String POOLED_JOBS = "pooled-jobs/1";
+
   /** What {@link #FLOOR} implies. The protocol's first version has a site announce each. */
   private static final String IMPLIED =
       """
@@ -54,7 +57,7 @@ public record Caller(
   /** What jobs may need of a site. */
   public static final List<String> CAPABILITIES =
       Stream.concat(
-              Stream.of(FLOOR, PRIVATE_RECORDS, MASKED_SUMS, STUDIES, SOLVED_HEADS),
+              Stream.of(FLOOR, PRIVATE_RECORDS, MASKED_SUMS, STUDIES, SOLVED_HEADS, POOLED_JOBS),
               Stream.of(IMPLIED.split("\\s+")))
           .toList();
 

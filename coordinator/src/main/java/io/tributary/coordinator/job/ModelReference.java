@@ -36,6 +36,6 @@ public record ModelReference(
     Optional<SummedScores> scores) {
   /** Whether it is the result of a round or of a solve, and not a step on the way. */
   boolean isResult() {
-    return !next.isExchange() || solve.isPresent();
+    return (!next.isExchange() && next.roundsDone() > 0) || solve.isPresent();
   }
 }

@@ -103,7 +103,7 @@ final class SeenClasses {
             .toList();
     if (classes.names().isEmpty() || folded.isEmpty()) {
       return null;
-    } else if (Trait.COUNTS_CLASSES.holdsFor(job)) {
+    } else if (Trait.COUNTS_CLASSES.holdsFor(job) || bySums.isPresent()) {
       return bySums.map(JobClasses::hex).orElse(null);
     }
     uncounted.addAll(folded);

@@ -19,6 +19,7 @@ import io.tributary.common.algorithm.UpdateTiles;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.CountingProgram;
 import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Stage;
@@ -90,6 +91,8 @@ final class ClusterDriver implements RemoteSum {
         && !RoundProgram.of(options.job()).sends(Payload.NOISY_HEAD_SUMS)) {
       why =
           "a cluster takes privacy.protect record only with local.head: noisy, since other jobs choose each round's noise by the site's account: leave it out";
+    } else if (CountingProgram.runs(options.job())) {
+      why = "a cluster leaves out no small classes: leave out privacy.least-cell";
     } else if (options.masks() || options.liars().sites() > 0) {
       why =
           "a cluster plays neither secure aggregation nor attackers: leave out --masks (the model is the same)";

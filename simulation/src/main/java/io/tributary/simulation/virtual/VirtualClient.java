@@ -184,6 +184,11 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
   }
 
   @Override
+  public long[] personsByClass(JobSpec job) {
+    return site.trainer().apply(null).personsByClass(job);
+  }
+
+  @Override
   public long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     fleet.audience.solving(task.round(), census, 0, fleet.records);
     long[] words =

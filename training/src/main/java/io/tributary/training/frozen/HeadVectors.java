@@ -95,11 +95,9 @@ public final class HeadVectors implements AutoCloseable {
       ExampleSource data, ClassWeights weights, boolean census, LongConsumer progress) {
     HeadSums sums = new HeadSums(shape, census);
     Examples all = data.training(0, 0);
-    int stride = stride(data);
+    int stride = stride(config, data);
     add(
-        Examples.of(
-            (all.count() + stride - 1) / stride,
-            (index, batch, sequence) -> all.fill(index * stride, batch, sequence)),
+        summed(config, data),
         weights,
         (vector, targets, weight) ->
             matmuls
@@ -150,8 +148,18 @@ public final class HeadVectors implements AutoCloseable {
     return Objects.requireNonNullElse(batch.image(sequence).original(), batch.image(sequence));
   }
 
+  /** Returns the training examples that enter the {@link #sums}. */
+  public static Examples summed(TextModelConfig config, ExampleSource data) {
+    Examples all = data.training(0, 0);
+    int stride = stride(config, data);
+    return Examples.of(
+        (all.count() + stride - 1) / stride,
+        index -> all.record(index * stride),
+        (index, batch, sequence) -> all.fill(index * stride, batch, sequence));
+  }
+
   /** Returns k: at a large site, a tagger encodes every k-th text and gives it weight k. */
-  private int stride(ExampleSource data) {
+  private static int stride(TextModelConfig config, ExampleSource data) {
     double words =
         (double) data.trainingCount() * data.heldOutTargets() / Math.max(1, data.heldOut().count());
     return config.head().perToken() ? 1 + (int) (words / MAX_WORDS) : 1;

@@ -30,14 +30,18 @@ public final class OwnClasses {
     BitSet found = new BitSet();
     TokenBatch one = TokenBatch.of(config, 1);
     for (int i = 0; i < examples.count() && found.cardinality() < outputs; i++) {
-      one.clear();
-      examples.fill(i, one, 0);
-      (config.head().realTargets()
-              ? IntStream.range(0, outputs).filter(label -> one.value(0, label) > 0)
-              : IntStream.range(0, one.slots()).map(one::target).filter(target -> target >= 0))
-          .forEach(found::set);
+      of(config, examples, i, one).forEach(found::set);
     }
     return found;
+  }
+
+  /** Returns those of one example, which it reads into a batch of one sequence. */
+  public static IntStream of(TextModelConfig config, Examples examples, int index, TokenBatch one) {
+    one.clear();
+    examples.fill(index, one, 0);
+    return config.head().realTargets()
+        ? IntStream.range(0, config.head().classes()).filter(label -> one.value(0, label) > 0)
+        : IntStream.range(0, one.slots()).map(one::target).filter(target -> target >= 0);
   }
 
   private boolean isSoftmax() {

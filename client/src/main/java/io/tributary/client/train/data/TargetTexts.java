@@ -33,6 +33,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -193,11 +194,16 @@ public final class TargetTexts implements RecordExamples {
     for (int i = 0; i < chosen.length; i++) {
       firsts[i + 1] = firsts[i] + windows[all[chosen[i]]];
     }
+    IntUnaryOperator placeOf =
+        at -> {
+          int found = Arrays.binarySearch(firsts, at);
+          return found >= 0 ? found : -found - 2;
+        };
     return Examples.of(
         firsts[chosen.length],
+        at -> all[chosen[placeOf.applyAsInt(at)]],
         (at, batch, row) -> {
-          int found = Arrays.binarySearch(firsts, at);
-          int place = found >= 0 ? found : -found - 2;
+          int place = placeOf.applyAsInt(at);
           text(all[chosen[place]]).fill(at - firsts[place], training, batch, row);
         });
   }

@@ -19,6 +19,7 @@ import io.tributary.client.train.TrainingTask;
 import io.tributary.client.train.data.CoarseRows;
 import io.tributary.client.train.data.Datasets;
 import io.tributary.client.train.data.Preparations;
+import io.tributary.client.train.data.SmallClasses;
 import io.tributary.client.train.data.Split;
 import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.SumsRefusedException;
@@ -55,6 +56,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -386,6 +388,21 @@ public final class ModelTrainer implements LocalTrainer {
     return ((Split.OfSequences) split(job, data)).examples();
   }
 
+  /** The same for one task of training. */
+  public ExampleSource examples(TrainingTask task) {
+    return ((Split.OfSequences) split(task)).examples();
+  }
+
+  private Split split(TrainingTask task) {
+    return new SmallClasses(task.job(), task.leftOut()).forTraining(split(task.job(), data));
+  }
+
+  @Override
+  public long[] personsByClass(JobSpec job) {
+    worksOn(job, data);
+    return SmallClasses.persons(Datasets.atSite(job, data.get(0), oneClass));
+  }
+
   /** The held-out rows of a planned job on a table or pictures. */
   public ScaledRows heldOutRows(JobSpec job) {
     return rows(job).heldOut();
@@ -398,6 +415,11 @@ public final class ModelTrainer implements LocalTrainer {
   /** The other rows. Those that a task reads twice or more are converted once. */
   public ScaledRows trainingRows(JobSpec job, TableConfig table) {
     return rows(job).readyFor(job.local()).training();
+  }
+
+  /** The same for one task of training. */
+  public ScaledRows trainingRows(TrainingTask task) {
+    return ((Split.OfRows) split(task)).readyFor(task.job().local()).training();
   }
 
   /** Fine-tuning returns a vector of its own. Reusing that spares a copy of the model. */
@@ -428,7 +450,7 @@ public final class ModelTrainer implements LocalTrainer {
     }
     TrainingProgress progress = (step, steps, loss) -> control.progress(step, steps);
     try {
-      Split split = split(job, data);
+      Split split = split(task);
       LocalTraining local = TunedDefaults.atSite(job, split.trainingCount());
       TrainingResult result =
           split
@@ -460,7 +482,12 @@ public final class ModelTrainer implements LocalTrainer {
     LocalTraining local =
         Kinds.with(Kinds.with(job.local(), "learning-rate", rate), "final-learning-rate", rate);
     return new TrainingTask(
-        job.withLocal(local), task.round(), task.site(), task.weights(), task.correction());
+        job.withLocal(local),
+        task.round(),
+        task.site(),
+        task.weights(),
+        task.correction(),
+        task.leftOut());
   }
 
   @Override
@@ -474,7 +501,10 @@ public final class ModelTrainer implements LocalTrainer {
     try {
       Split split = split(job, data);
       long[] words =
-          split.headSums(engine, job, task.weights(), census, leastCell, control::progress);
+          new SmallClasses(job, task.leftOut())
+              .forSums(split)
+              .headSums(
+                  engine, job, task.weights(), census, leastCell, progress(task, split, control));
       return job.masksUpdates()
           ? LongStream.concat(LongStream.of(words), LongStream.of(split.fingerprint(job))).toArray()
           : words;
@@ -487,6 +517,16 @@ public final class ModelTrainer implements LocalTrainer {
     } catch (UserErrorException e) {
       throw withoutFileName(job, e);
     }
+  }
+
+  /** Progress leaves without a mask, and in records it would count those that are left out. */
+  private static BiConsumer<Long, Long> progress(
+      EvaluationTask task, Split whole, TaskControl control) {
+    if (task.leftOut().isEmpty()) {
+      return control::progress;
+    }
+    long all = whole.trainingCount() + ((Split.OfSequences) whole).examples().heldOut().count();
+    return (done, total) -> control.progress(10 * done / Math.max(1, total) * all / 10, all);
   }
 
   @Override
