@@ -134,11 +134,6 @@ public final class SiteMasks {
         runs.remove(id);
         MaskFile.create(path(id), ports.secrets());
         crash.reached(CrashMoment.KEY_MADE);
-        if (order.id().round() > 0 && job.privacy().members() == null) {
-          LOG.warn(
-              "run={} this site came after secure aggregation had fixed the job's sites, so it only validates. A later job can train on its data",
-              id);
-        }
       }
       Run run = find(id).orElseThrow();
       run.rounds = RoundProgram.of(job).maxSequence();
@@ -177,9 +172,6 @@ public final class SiteMasks {
             ? run.members
             : Members.checked(offered, id, job, jobDigest, ports.verifier());
     Optional<CommitteeMember> own = members.row(setup.site());
-    require(
-        own.isPresent() || job.privacy().members() != null,
-        "this site is no member: it came after secure aggregation had fixed the job's sites. A job that sites join later must state privacy.members");
     require(
         own.isPresent() || !Members.hasOneSet(job), "only its three members take part in this job");
     require(

@@ -100,13 +100,8 @@ public record Members(
     int size = statements.size();
     require(
         size >= PrivacyRules.FEWEST_MEMBERS && size <= PrivacyRules.MOST_MEMBERS,
-        "%d sites have given a key, but a committee has 3 to 10: %s"
-            .formatted(
-                size,
-                size < PrivacyRules.FEWEST_MEMBERS
-                    ? "see why the others refused or were away, and name the members in"
-                        + " privacy.members"
-                    : "name them in privacy.members"));
+        "%d sites have given a key, but a committee has 3 to 10: see why the others refused or were away, and name the members in privacy.members"
+            .formatted(size));
     CommitteeBody.Builder body =
         CommitteeBody.newBuilder()
             .setFormat(FORMAT)

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Where the solve of a table stands whose least cell applies to the totals. Losing a site leads
- * back to the roll call, unless a site refuses similar rows.
+ * Where the solve of a table stands whose least cell applies to the totals. Going on without a site
+ * leads back to the roll call.
  *
  * <pre>
  * ROLL_CALL ─► CLASSES ─► CELLS ─► CENSUS ─► GRADIENT … ─► SCORES
@@ -128,7 +128,7 @@ public final class PooledState implements SolverState {
         : stage;
   }
 
-  /** Whether a site of the roll call forbids a total without one of them. */
+  /** Whether a site of a roll call requires anything, so that no site is left out unasked. */
   public boolean waits() {
     return waits;
   }
@@ -167,7 +167,7 @@ public final class PooledState implements SolverState {
       case ROLL_CALL -> {
         first = offered;
         seed = seedOf(job, sites);
-        waits = total[0] != 0;
+        waits |= total[0] != 0;
         next = Stage.Kind.CLASSES;
       }
       case CLASSES, CELLS -> {

@@ -24,10 +24,6 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
   /** Returns a solved table's job in this form; empty if its other keys rule that out. */
   public static Optional<JobSpec> of(JobSpec job, int leastCell, List<String> sites) {
     List<String> members = job.privacy() == null ? null : job.privacy().members();
-    if (members == null
-        && Math.max(sites.size(), job.round().cohort()) > PrivacyRules.MOST_MEMBERS) {
-      members = sites.stream().limit(PrivacyRules.MOST_MEMBERS).toList();
-    }
     try {
       return Optional.of(
           Kinds.with(
@@ -108,7 +104,8 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
         stage,
         Payload.HEAD_SUMS,
         values(stage.kind()),
-        stage.kind() == Stage.Kind.ROLL_CALL
+        // A solve that waits begins anew only with the sites that have agreed to that.
+        stage.kind() == Stage.Kind.ROLL_CALL && !waits
             ? new RoundStep.Present(maxSites())
             : new RoundStep.SameAs(
                 sequence - 1, waits || sequence - stage.exchange() >= LAST_RESTART));

@@ -27,7 +27,10 @@ public record RoundStep(
   /** All sites that are there, up to a bound. */
   public record Present(int max) implements SiteRule {}
 
-  /** Exactly those of an earlier step. Without one of them, the step waits or has no total. */
+  /**
+   * Exactly those of an earlier step. Without one of them, the step has no total. One that waits
+   * ends so only if the coordinator goes on without that site.
+   */
   public record SameAs(int sequence, boolean waits) implements SiteRule {}
 
   /** Exactly those that answered the roll call. Without one of them, the job is paused. */

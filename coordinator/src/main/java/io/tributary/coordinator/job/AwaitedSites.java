@@ -17,6 +17,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,15 @@ public final class AwaitedSites {
     /** Begins the first evaluation, in place of one that still gathers its sites. */
     void beginAnew();
   }
+
+  /**
+   * A masked solve that waits for all its sites.
+   *
+   * @param hasOpenedRows whether a total of their records was opened
+   * @param canOpen whether some of them would be enough for secure aggregation
+   */
+  public record Solve(
+      Set<SiteName> sites, boolean hasOpenedRows, Predicate<Set<SiteName>> canOpen) {}
 
   private final SortedSet<SiteName> connected = new TreeSet<>();
   private final SortedMap<SiteName, String> absent = new TreeMap<>();
@@ -201,6 +211,17 @@ public final class AwaitedSites {
             : Set.of();
     return new SiteNeed(
         roundZero.quorum(), site -> true, history.frozen().refusing(), members, members.size());
+  }
+
+  public Optional<Solve> waitingSolve() {
+    return !job.isHalted() && job.open().orElse(null) instanceof RoundDriver driver
+        ? driver.waitingSolve()
+        : Optional.empty();
+  }
+
+  /** Lets the {@link #waitingSolve} go on with these sites, and returns whether it could now. */
+  public boolean goOnWith(Set<SiteName> sites) {
+    return job.open().orElse(null) instanceof RoundDriver driver && driver.goOnWith(sites);
   }
 
   /** Whether nothing but another site can move the job: no task is open, and no attempt is due. */

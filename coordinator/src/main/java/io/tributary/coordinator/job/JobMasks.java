@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.tributary.common.algorithm.AggregationRefusedException;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.Members;
@@ -141,8 +142,8 @@ public final class JobMasks {
   }
 
   /**
-   * Founds the committee of the whole run, unless it has one; by default of all sites that take
-   * part.
+   * Founds the committee of the whole run, unless it has one; by default of the first ten sites
+   * that take part. Any other site contributes without being a member.
    */
   void found(CrashPoint crash, Predicate<SiteName> takesPart) throws StatementException {
     if (members.isPresent()) {
@@ -150,7 +151,7 @@ public final class JobMasks {
     }
     Collection<SiteName> names =
         named(job.spec()).isEmpty()
-            ? keys.keySet().stream().filter(takesPart).toList()
+            ? keys.keySet().stream().filter(takesPart).limit(PrivacyRules.MOST_MEMBERS).toList()
             : named(job.spec());
     List<SiteName> missing =
         names.stream().filter(site -> !keys.containsKey(site) || !takesPart.test(site)).toList();

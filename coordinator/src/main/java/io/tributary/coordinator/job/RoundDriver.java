@@ -1,9 +1,12 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.Members;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Trait;
 import io.tributary.common.runtime.Logs;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.time.Timeout;
@@ -61,9 +64,6 @@ final class RoundDriver extends Phase implements OpenRound {
   /** The ledger keeps the round for a later driver. */
   record SetAside(JobState state, String reason) implements Ending {}
 
-  private final RoundPlan plan;
-  private final Optional<Set<SiteName>> chosen;
-  private final RoundMachine machine;
   private final Optional<Recovered> recovered;
   private final RoundHistory history;
   private final Consumer<Ending> then;
@@ -71,6 +71,9 @@ final class RoundDriver extends Phase implements OpenRound {
   private final RoundAggregation aggregation;
   private final AttemptRecorder recorder;
 
+  private RoundPlan plan;
+  private Optional<Set<SiteName>> chosen;
+  private RoundMachine machine;
   private RoundState state;
   private RoundEffect.RecordAttempt committed;
   private int abortedAttempts;
@@ -195,25 +198,60 @@ final class RoundDriver extends Phase implements OpenRound {
         masks.map(RoundPlan.Masks::threshold).orElse(0));
   }
 
+  /** Returns this round as part of a masked solve that waits for all its sites, if it is one. */
+  Optional<AwaitedSites.Solve> waitingSolve() {
+    if (!(model.next().sites() instanceof RoundStep.SameAs same && same.waits())
+        || state instanceof RoundState.Opening
+        || state instanceof RoundState.Aggregating) {
+      return Optional.empty();
+    }
+    boolean followsRollCall = same.sequence() == 1 && context.program().has(Trait.POOLED_CELLS);
+    return context
+        .masks()
+        .map(JobMasks::plan)
+        .map(masks ->
+            new AwaitedSites.Solve(
+                chosen.orElseThrow(),
+                !followsRollCall,
+                left ->
+                    left.size() >= context.spec().round().quorum()
+                        && masks.members().stream()
+                                .filter(site -> left.contains(site) || !admits(site))
+                                .count()
+                            >= masks.threshold()));
+  }
+
+  /**
+   * Lets these sites end the step, which then has no total. It does so only between two attempts,
+   * and returns whether it has.
+   */
+  boolean goOnWith(Set<SiteName> left) {
+    if (!(state instanceof RoundState.Waiting) || !left.containsAll(state.tasks().durable())) {
+      return false;
+    }
+    List<SiteName> lost =
+        chosen.orElseThrow().stream().filter(site -> !left.contains(site)).sorted().toList();
+    LOG.warn("job={} the solve goes on without {}", context.runId(), lost);
+    chosen = Optional.of(Set.copyOf(left));
+    for (String key : List.of("quorum", "cohort", "target")) {
+      plan = Kinds.with(plan, key, left.size());
+    }
+    machine = new RoundMachine(plan, context.outlastsLostSites());
+    lost.forEach(this::disconnected);
+    return true;
+  }
+
   @Override
   boolean needsEveryTask() {
     return machine.needsEveryTask(state);
   }
 
-  /** Other sites than the members would refuse these jobs. */
   @Override
   boolean admits(SiteName site) {
-    if (!history.frozen().admits(site)
-        || chosen.filter(sites -> !sites.contains(site)).isPresent()) {
-      return false;
-    }
-    if (!context.spec().masksUpdates()) {
-      return true;
-    }
-    List<SiteName> named = JobMasks.named(context.spec());
-    return named.isEmpty()
-        ? context.masks().map(masks -> masks.members().row(site).isPresent()).orElse(true)
-        : !Members.hasOneSet(context.spec()) || named.contains(site);
+    JobSpec job = context.spec();
+    return history.frozen().admits(site)
+        && chosen.map(sites -> sites.contains(site)).orElse(true)
+        && !(job.masksUpdates() && Members.hasOneSet(job) && !JobMasks.named(job).contains(site));
   }
 
   @Override

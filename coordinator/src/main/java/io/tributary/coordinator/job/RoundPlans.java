@@ -155,7 +155,9 @@ public final class RoundPlans {
       cohort = Math.max(quorum, Math.min(Math.max(asked, before), present.max()));
     } else if (step.sites() instanceof RoundStep.SameAs same) {
       cohort = chosen.orElseThrow().size();
-      quorum = same.waits() ? cohort : 1;
+      // Cutting a first solve short gains nothing if the rounds after it must wait anyway.
+      int fewest = masks.isPresent() && step.round() == 0 ? Math.min(quorum, cohort) : 1;
+      quorum = same.waits() ? cohort : fewest;
       unresponsive = Set.of();
       // Members may be among the sites that it does not ask, so only the opening waits for them.
       masks = masks.map(plan -> Kinds.with(plan, "threshold", 0));

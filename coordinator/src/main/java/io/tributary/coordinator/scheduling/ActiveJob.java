@@ -80,6 +80,7 @@ final class ActiveJob implements SiteGateway {
   private final JobConsent consent;
   private final SiteWait wait;
   private final LostSites lost;
+  private final SolveWait solveWait;
   private final Countdown answering;
   private final boolean deployed;
   private final SortedSet<SiteName> participants = new TreeSet<>();
@@ -145,13 +146,16 @@ final class ActiveJob implements SiteGateway {
             ports.timer(),
             ports.clock(),
             this::lookAgain);
+    this.solveWait =
+        new SolveWait(
+            row, runner.sites(), ports.timer(), this::lookAgain, () -> consent().askAgain());
     this.wait =
         new SiteWait(
             row,
             openKeys,
             statedTimes,
             needed,
-            new Unmasking(row, ledger, stored),
+            solveWait,
             runner,
             answers,
             membership,
@@ -159,7 +163,8 @@ final class ActiveJob implements SiteGateway {
             audit,
             this::lookAgain);
     this.lost = new LostSites(row, answers, membership, ports.timer(), audit, this::lookAgain);
-    this.consent = new JobConsent(row, stored, answers, runner, shared, leases, this::markChanged);
+    this.consent =
+        new JobConsent(row, stored, answers, solveWait, runner, shared, leases, this::markChanged);
   }
 
   private static List<String> smallSites(List<PlanNote> notes) {

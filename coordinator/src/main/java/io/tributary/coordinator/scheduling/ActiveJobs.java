@@ -1,10 +1,8 @@
 package io.tributary.coordinator.scheduling;
 
-import com.google.protobuf.ByteString;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
-import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.BaseRequest;
 import io.tributary.common.wire.v1.Envelope;
@@ -208,14 +206,8 @@ final class ActiveJobs implements ActiveJob.Scheduler {
     if (asks
         || (ValidationJob.trainsAt(row.spec(), site.value())
             && membership.can(site, Caller.JOB_NEWS))) {
-      ByteString json = row.jobJson();
-      JobNews.Builder news =
-          JobNews.newBuilder()
-              .setRunId(row.runId())
-              .setState(row.shownState().toString())
-              .setSubmittedBy(asks ? job.get().consent().submitter() : "")
-              .setJobDigest(Digest.sha256(json.toByteArray()).toProto())
-              .setJobJson(asks ? json : ByteString.EMPTY);
+      JobNews plain = JobConsent.news(row, row.shownState());
+      JobNews news = asks ? job.get().consent().asking(plain) : plain;
       boolean unusedSent =
           shared.sites().send(site, Envelope.newBuilder().setJobNews(news).build());
     }

@@ -4,17 +4,22 @@ import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobStudy;
+import io.tributary.common.job.ShownState;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Consent;
 import io.tributary.common.wire.v1.ConversationFit;
+import io.tributary.common.wire.v1.Envelope;
+import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.TaskAnswer;
 import io.tributary.coordinator.job.JobRunner;
 import io.tributary.coordinator.ledger.AnswerRow;
 import io.tributary.coordinator.ledger.JobRow;
+import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.planning.ConversationNotes;
 import io.tributary.coordinator.sites.ConnectedSites;
 import io.tributary.coordinator.store.StoredPlans;
@@ -38,6 +43,7 @@ final class JobConsent {
   private final JobRow row;
   private final StoredPlans stored;
   private final JobAnswers answers;
+  private final SolveWait solveWait;
   private final JobRunner runner;
   private final ConnectedSites sites;
   private final Membership membership;
@@ -52,6 +58,7 @@ final class JobConsent {
       JobRow row,
       StoredPlans stored,
       JobAnswers answers,
+      SolveWait solveWait,
       JobRunner runner,
       ActiveJob.Shared shared,
       ClientScheduler leases,
@@ -59,6 +66,7 @@ final class JobConsent {
     this.row = row;
     this.stored = stored;
     this.answers = answers;
+    this.solveWait = solveWait;
     this.runner = runner;
     this.sites = shared.sites();
     this.membership = shared.membership();
@@ -68,9 +76,32 @@ final class JobConsent {
     this.submitter = JobStudy.asker(row.spec(), shared.ledger().submitter(row.runId()).orElse(""));
   }
 
-  /** Returns in whose name the sites are asked. */
-  String submitter() {
-    return submitter;
+  /** Returns the news of a job's state, without a question. */
+  static JobNews news(JobRow row, ShownState state) {
+    return JobNews.newBuilder()
+        .setRunId(row.runId())
+        .setState(state.toString())
+        .setJobDigest(Digest.sha256(row.jobJson().toByteArray()).toProto())
+        .build();
+  }
+
+  /** Adds to the news what a site is to answer. */
+  JobNews asking(JobNews news) {
+    return news.toBuilder()
+        .setSubmittedBy(submitter)
+        .setJobJson(row.jobJson())
+        .setLostSite(solveWait.question())
+        .build();
+  }
+
+  /** Tells the sites of a new question. Their answers to the job itself hold meanwhile. */
+  void askAgain() {
+    Envelope news =
+        Envelope.newBuilder().setJobNews(asking(news(row, JobState.RUNNING.shown()))).build();
+    sites.names().stream()
+        .filter(site -> answers.of(site).kind() == AnswerRow.Kind.ACCEPTED)
+        .filter(site -> membership.can(site, Caller.ANSWERS))
+        .forEach(site -> sites.send(site, news));
   }
 
   /** Whether any site has ever declined or postponed the job when it was asked. */
@@ -118,6 +149,7 @@ final class JobConsent {
           case VERDICT_RESTS -> AnswerRow.Kind.RESTING;
           case VERDICT_REFUSES, VERDICT_UNSPECIFIED, UNRECOGNIZED -> AnswerRow.Kind.DECLINED;
         };
+    solveWait.answered(site, answer.getGoesOnWithout());
     objected |= kind != AnswerRow.Kind.ACCEPTED;
     take(
         new AnswerRow(

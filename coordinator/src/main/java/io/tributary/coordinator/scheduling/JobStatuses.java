@@ -184,10 +184,7 @@ final class JobStatuses {
     if (job.cause().isPresent() && !job.runner().done().isDone()) {
       status = Kinds.with(status, "waiting", job.siteWait().waiting().orElse(null));
       // An opening says more itself: who is missing, and who refuses.
-      String reason =
-          !job.runner().sites().isOpening()
-              ? job.cause().get().text()
-              : status.reason() == null ? null : status.reason() + job.siteWait().advice();
+      String reason = job.runner().sites().isOpening() ? status.reason() : job.cause().get().text();
       status = Kinds.with(status, "reason", reason);
     }
     return job.isParked() || job.runner().sites().absence().isPresent()

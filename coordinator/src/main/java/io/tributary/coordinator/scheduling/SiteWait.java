@@ -26,7 +26,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,10 +63,8 @@ final class SiteWait {
   private Attendance attendance = new Attendance(new TreeMap<>(), 0, false);
   private final boolean takesAllSites;
   private final NeededSites needed;
-  private final Unmasking unmasking;
-  private final Countdown unmaskWait;
-  private Optional<String> replacement = Optional.empty();
-  private boolean settled; // the job is about to end, or to be replaced
+  private final SolveWait solveWait;
+  private boolean settled; // the job is about to end
   private @Nullable Hold hold;
   private Optional<Listing> heldFor = Optional.empty();
   private boolean lacksSites;
@@ -82,7 +79,7 @@ final class SiteWait {
       Set<String> openKeys,
       List<String> statedTimes,
       NeededSites needed,
-      Unmasking unmasking,
+      SolveWait solveWait,
       JobRunner runner,
       JobAnswers answers,
       Membership membership,
@@ -94,8 +91,7 @@ final class SiteWait {
     this.runner = runner;
     this.takesAllSites = openKeys.contains(Submission.COHORT);
     this.needed = needed;
-    this.unmasking = unmasking;
-    this.unmaskWait = new Countdown(timer, lookAgain);
+    this.solveWait = solveWait;
     this.answers = answers;
     this.membership = membership;
     this.timer = timer;
@@ -126,7 +122,14 @@ final class SiteWait {
       attendance = answers.attendance(runner.sites().need(), runner.sites().isOpening());
     }
     doWithoutDecliningSites();
-    Outlook outlook = attendance.outlook();
+    String question = solveWait.question();
+    if (solveWait.look(attendance)) {
+      attendance = answers.attendance(runner.sites().need(), runner.sites().isOpening());
+    }
+    if (!question.equals(solveWait.question())) {
+      told.clear();
+    }
+    Outlook outlook = outlook();
     lacksSites = outlook != Outlook.RUNS;
     boolean postponed = attendance.count(Kind.POSTPONED) > 0;
     notice.runWhile(lacksSites, NOTICE_MILLIS);
@@ -146,10 +149,7 @@ final class SiteWait {
     stewardWait.runWhile(blocked && bounded, RoundRules.MAX_WAIT_MILLIS);
     lastAnswers.runWhile(outlook == Outlook.FAILS, NOTICE_MILLIS);
     cohortWait.runWhile(!lacksSites && gathersOnlyLostSites(), rules.rejoinGraceMillis());
-    unmaskWait.runWhile(lacksSites && canUnmask(), rules.rejoinGraceMillis());
-    if (unmaskWait.isOver()
-        || lastAnswers.isOver()
-        || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
+    if (lastAnswers.isOver() || (outlook == Outlook.FAILS && blocked && !answers.awaitsAny())) {
       giveUp("");
     } else if (ownWait.isOver() || stewardWait.isOver()) {
       giveUp(
@@ -163,6 +163,12 @@ final class SiteWait {
           .startWithout(
               rules.cohort() - attendance.count(Kind.READY) - attendance.count(Kind.ASKED));
     }
+  }
+
+  private Outlook outlook() {
+    return attendance.outlook() == Outlook.FAILS && solveWait.mayGoOn()
+        ? Outlook.WAITS
+        : attendance.outlook();
   }
 
   /** Whether the job must wait for further sites. Called from within its step. */
@@ -266,7 +272,7 @@ final class SiteWait {
     if (told.containsAll(lost) && !uninvited) {
       return;
     }
-    String awaited = attendance.awaited().text() + advice();
+    String awaited = attendance.awaited().text() + solveWait.advice();
     Long last = toldAtMillis.get(awaited);
     long quietMillis = last == null ? 0 : last + REPEAT_MILLIS - timer.nowMillis();
     repeat.reset();
@@ -289,29 +295,15 @@ final class SiteWait {
     }
   }
 
-  /** Sites that are only postponed, or still asked, come by themselves. */
-  private boolean canUnmask() {
-    return Stream.of(Kind.AWAY, Kind.FAILING, Kind.DECLINED)
-            .anyMatch(kind -> attendance.count(kind) > 0)
-        && unmasking.whyUnmask(attendance).isPresent();
-  }
-
-  /** Ends the wait, by a new run without secure aggregation if that helps. */
   private void giveUp(String after) {
     settled = true;
     close();
-    replacement = unmasking.whyUnmask(attendance);
-
-    if (replacement.isPresent()) {
-      runner.pause("the job begins again");
-      return;
-    }
     failure =
         "%s%s: %s. Once the sites are ready, `tributary job resume %s` goes on; a corrected job needs a new name%s"
             .formatted(
                 JobRow.STRANDED,
                 after,
-                attendance.failure().text() + advice(),
+                attendance.failure().text(),
                 job.name(),
                 job.spec().protectsRecords()
                     ? ". `tributary job stop` frees the privacy budget that this one has reserved"
@@ -337,9 +329,9 @@ final class SiteWait {
   Optional<Listing> cause() {
     if (lacksSites) {
       return Optional.of(
-          attendance.outlook() == Outlook.FAILS
+          outlook() == Outlook.FAILS
               ? attendance.failure()
-              : attendance.awaited().after("waits for ").then(advice()));
+              : attendance.awaited().after("waits for ").then(solveWait.advice()));
     }
     if (heldFor.isPresent()) {
       return heldFor;
@@ -353,7 +345,7 @@ final class SiteWait {
 
   /** Whether {@link #cause} says that too few sites can ever take part. */
   boolean isHopeless() {
-    return lacksSites && attendance.outlook() == Outlook.FAILS;
+    return lacksSites && outlook() == Outlook.FAILS;
   }
 
   /** Whether the job has its quorum, and is held for further sites. */
@@ -387,19 +379,14 @@ final class SiteWait {
     return Optional.ofNullable(failure);
   }
 
-  /** See {@link Unmasking#advice}. */
-  String advice() {
-    return unmasking.advice(attendance);
-  }
-
-  /** Why a new run is to take the job's place, if one is. */
   Optional<String> replacement() {
-    return replacement;
+    return Optional.empty();
   }
 
   void close() {
     needed.close();
-    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, unmaskWait, repeat)
+    solveWait.close();
+    List.of(notice, lastAnswers, ownWait, stewardWait, cohortWait, repeat)
         .forEach(Countdown::reset);
   }
 }

@@ -46,7 +46,7 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
             missing.put(
                 site,
                 cameAfterMasks(ledger, job, answer.site())
-                    ? "it came after secure aggregation had fixed the job's sites, so only a later job can take it"
+                    ? "it came after the first masked total, and a total with it would show its own sums, so only a later job can take it"
                     : "it accepted, but was away, late or not drawn in every round");
           } else {
             taking.add(site);
@@ -81,7 +81,7 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
 
   private static boolean cameAfterMasks(Ledger ledger, JobRow job, SiteName site) {
     return JobMasks.members(ledger, job).filter(members -> members.row(site).isEmpty()).isPresent()
-        && (job.spec().privacy().members() == null
-            || (Trait.SINGLE_PASS.holdsFor(job.spec()) && Trait.POOLED_HEAD.holdsFor(job.spec())));
+        && Trait.SINGLE_PASS.holdsFor(job.spec())
+        && Trait.POOLED_HEAD.holdsFor(job.spec());
   }
 }

@@ -184,9 +184,7 @@ public final class Simulation {
     SortedMap<SiteName, LocalPlan> plans = VirtualFleet.plans(job, options.data().unit(), sites);
     if (job.masksUpdates() && (options.masks() || Members.hasOneSet(job))) {
       List<String> names = sites.keySet().stream().map(SiteName::value).toList();
-      if (job.privacy().members() == null
-          ? names.size() > PrivacyRules.MOST_MEMBERS
-          : !names.containsAll(job.privacy().members())) {
+      if (job.privacy().members() != null && !names.containsAll(job.privacy().members())) {
         throw UserErrorException.usage(
             "privacy.members must name 3 to 10 of the simulated sites, such as "
                 + names.subList(0, PrivacyRules.FEWEST_MEMBERS));

@@ -137,7 +137,6 @@ class NeededSitesTest extends Consortium {
     completes("job");
 
     assertThat(shown("job").job().missingSites().get("d"))
-        .contains("came after secure aggregation");
-    assertThat(logged()).contains("this site came after secure aggregation");
+        .contains("came after the first masked total");
   }
 }

@@ -239,7 +239,7 @@ class OpenedTotalsTest extends Consortium {
     until(() -> ledger.models(row().runId()).size() > 6);
     leave("d");
     time.advance(900_000);
-    assertThat(shown("job").job().reason()).contains("d: ", "are in totals that were opened");
+    assertThat(shown("job").job().reason()).contains("d: ", "would show its own sums");
 
     start("d");
     completes("job");
