@@ -163,8 +163,12 @@ class DeployedAnalysisTest extends ExampleFederation {
             "trees, trees: {count: 2}, outcome: {name: ill, values: [0, 1]}");
     Files.writeString(directory.resolve("job.yaml"), trees);
     Files.writeString(directory.resolve("open.yaml"), trees.replace("true", "false"));
-    assertThat(run(3, "client explain --config ~a.yaml --job ~open.yaml"))
-        .contains("policy.unmasked-histograms");
+    Files.writeString(
+        directory.resolve("strict.yaml"),
+        Files.readString(directory.resolve("a.yaml"))
+            + "\npolicy: {require: secure-aggregation}\n");
+    assertThat(run(3, "client explain --config ~strict.yaml --job ~open.yaml"))
+        .contains("privacy: {masked: true}");
     assertThat(run(0, "client explain --config ~a.yaml --job ~job.yaml"))
         .contains("histograms", "at most 16 rounds", "holds: at least 10 rows");
     start("a", "b", "c");

@@ -43,14 +43,11 @@ class DraftedAnalysisTest extends ExampleFederation {
                     + data
                     + " --analysis "
                     + options))
-        .contains("18 sites", "each site must set policy.pooled-cells: true");
+        .contains("18 sites");
     JsonNode outcome =
         json("simulate --job ~j.yaml --site-column inst --data " + data + simulation);
     assertThat(outcome.get("warnings").toString()).contains("1 of 228 rows belong to no site");
-    assertThat(outcome.get("defaultPolicyRefusals"))
-        .hasSize(18)
-        .allMatch(
-            reasons -> reasons.size() == 1 && reasons.toString().contains("policy.pooled-cells"));
+    assertThat(outcome.path("defaultPolicyRefusals")).isEmpty();
     return outcome.at("/analysis/findings");
   }
 
@@ -425,7 +422,7 @@ class DraftedAnalysisTest extends ExampleFederation {
   void aCurveWithoutCensoringIsDraftedOnARoundGrid() throws IOException {
     table("years,died", 73, i -> i / 10.0 + ",1");
     assertThat(run(0, "job new --from ~t.csv --analysis kaplan-meier --label died"))
-        .contains("values: [0, 1]", "{step: 0.05, end: 7.5}", "policy.unmasked-histograms");
+        .contains("values: [0, 1]", "{step: 0.05, end: 7.5}", "policy.require: nothing");
   }
 
   @Test

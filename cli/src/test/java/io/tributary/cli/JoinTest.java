@@ -332,6 +332,7 @@ class JoinTest {
             null,
             List.of(),
             false,
+            null,
             false,
             false,
             null);

@@ -65,7 +65,7 @@ final class SiteConfigTest {
   void fillsDefaults() throws Exception {
     SiteConfig config = read(GOOD);
 
-    assertThat(config.policy()).isEqualTo(SitePolicy.DEFAULT);
+    assertThat(config.policy()).isEqualTo(SitePolicy.DEFAULT.beside(null));
     assertThat(config.reconnect()).isEqualTo(new ReconnectBounds(500L, 30_000L));
     assertThat(config.training()).isEqualTo(SiteTraining.AS_THE_JOB_SAYS);
   }

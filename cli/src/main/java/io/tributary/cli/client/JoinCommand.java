@@ -1,5 +1,6 @@
 package io.tributary.cli.client;
 
+import io.tributary.cli.StandardStreams;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
 import io.tributary.cli.options.LayoutOptions;
@@ -13,13 +14,21 @@ import io.tributary.client.explain.DataReport;
 import io.tributary.client.join.JoinListener;
 import io.tributary.client.join.JoinRequest;
 import io.tributary.client.join.SiteJoin;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.system.OperatingSystem;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.Route;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -92,6 +101,20 @@ public final class JoinCommand extends Verb {
       description = "The column of the texts' labels.")
   private String label;
 
+  @Option(
+      names = "--person-column",
+      paramLabel = "COLUMN",
+      description =
+          "The column that names each row's person, such as a patient's id. Default: a terminal asks; else each row is a person.")
+  private String person;
+
+  @Option(
+      names = "--require",
+      paramLabel = "PROTECTION",
+      description =
+          "What every job must have: differential-privacy, secure-aggregation or nothing. Default: TRIBUTARY_REQUIRE; else a terminal asks; else differential-privacy.")
+  private String require;
+
   @Mixin private LayoutOptions layout = new LayoutOptions();
 
   @Option(
@@ -154,6 +177,9 @@ public final class JoinCommand extends Verb {
     if (label != null) {
       keys.put("label", label);
     }
+    if (person != null) {
+      keys.put("person", person);
+    }
     JoinRequest request =
         new JoinRequest(
             directory,
@@ -164,6 +190,7 @@ public final class JoinCommand extends Verb {
             threads,
             trainers == null ? List.of() : TrainerRules.read(trainers),
             then.ownTrainer,
+            require == null ? null : Requirement.named("--require", require),
             steward,
             newRoot,
             httpsCa);
@@ -187,6 +214,7 @@ public final class JoinCommand extends Verb {
 
   private void explain(SiteConfig config, Path file) {
     List<String> columns = config.policy().columns();
+    Requirement require = config.policy().require();
     Screen.wrapping(out())
         .printf(
             """
@@ -196,8 +224,8 @@ public final class JoinCommand extends Verb {
               the number of examples; counts and sums of how well a model does on them
               which of the job's columns are missing here, or have other values or units
             Never leaves: the rows and texts, the names of files, this site's key.
-            An update can still betray something of its data, unless the job is private (docs/reference/privacy.md).
-            To take private jobs only, or fewer columns, state privacy or policy in %s.
+            %7$s
+            To change that, or to offer fewer columns, edit policy in %s.
             %5$s
             For one job, exactly:  %s client explain --config %3$s --job JOB.yaml
             To start this site:    %6$s
@@ -212,12 +240,40 @@ public final class JoinCommand extends Verb {
                 : "This site approves every job that its policy allows. To have a person approve each one,\nset policy.approval to steward in that file, and start the site again.",
             then.ownTrainer
                 ? "pass that file to SiteConfig.read and ClientAgent.open (docs/how-to/from-dl4j.md)"
-                : NextSteps.command()
-                    + " client start --config "
-                    + NextSteps.word(file.toString()));
+                : NextSteps.command() + " client start --config " + NextSteps.word(file.toString()),
+            "This site requires %s. %s".formatted(require, JoinQuestions.meaning(require)));
   }
 
   private final class Printer implements JoinListener {
+    private final JoinQuestions questions =
+        new JoinQuestions(
+            new BufferedReader(
+                StandardStreams.isOnTerminal()
+                    ? new InputStreamReader(System.in, StandardCharsets.UTF_8)
+                    : Reader.nullReader()),
+            StandardStreams.isOnTerminal() ? out() : new PrintWriter(Writer.nullWriter()));
+
+    @Override
+    public Optional<Requirement> requirement() {
+      Optional<Requirement> variable = Requirement.ofEnvironment();
+      Optional<Requirement> answer =
+          variable.isPresent() ? Optional.empty() : questions.requirement();
+      if (answer.isEmpty()) {
+        found(
+            "require",
+            "not chosen by --require, so client.yaml has no policy.require. Until it has, this site "
+                + (variable.isPresent()
+                    ? "follows TRIBUTARY_REQUIRE, and without that variable takes only private jobs"
+                    : "takes only private jobs"));
+      }
+      return answer;
+    }
+
+    @Override
+    public Optional<String> personColumn() {
+      return questions.personColumn();
+    }
+
     @Override
     public void found(String what, String finding) {
       out().println(Screen.labelled("%-12s ".formatted(what), finding));

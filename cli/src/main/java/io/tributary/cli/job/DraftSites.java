@@ -13,7 +13,6 @@ import io.tributary.common.usage.Require;
 import io.tributary.simulation.virtual.AnalysisPreview;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.TableRows;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -134,28 +133,18 @@ final class DraftSites {
 
   private String ending(JobSpec job, boolean pooled, boolean canMask) {
     StringBuilder text = new StringBuilder(cohort());
-    List<String> policy = new ArrayList<>();
-    if (pooled) {
-      policy.add("policy.pooled-cells: true");
-    }
     if ((pooled || method == Method.TREES) && canMask) {
       text.append(secureAggregation(job));
     } else if (pooled || method == Method.TREES) {
-      policy.add("policy.unmasked-histograms: true");
+      text.append(JobDraft.EACH_SITE + "policy.require: nothing\n");
       text.append(
           JobDraft.WARNING
               + "secure aggregation needs "
               + PrivacyRules.FEWEST_MEMBERS
               + " sites. Without it, the coordinator sees each site's counts, small ones too\n");
     }
-    if (!policy.isEmpty()) {
-      text.append(
-          JobDraft.EACH_SITE
-              + String.join(" and ", policy)
-              + (pooled ? ", which trusts the coordinator to withhold small counts\n" : "\n"));
-    }
     return text
-        + "# A site with a privacy budget must list the method: policy.analyses: ["
+        + "# A site that requires differential privacy must list the method: policy.analyses: ["
         + method
         + "]\n";
   }

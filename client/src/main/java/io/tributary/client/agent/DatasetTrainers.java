@@ -90,11 +90,7 @@ final class DatasetTrainers {
     if (source != null) {
       DataWatch watch = DataWatch.openWithBlanks(source, config.tokenizerPath());
       damageAtStart = watch.first().damage();
-      texts =
-          new ModelTrainer(engine)
-              .on(watch)
-              .acceptingOneClass(config.policy().oneClass())
-              .withLeastCell(config.policy().leastCell());
+      texts = new ModelTrainer(engine).on(watch).withLeastCell(config.policy().leastCell());
     }
   }
 

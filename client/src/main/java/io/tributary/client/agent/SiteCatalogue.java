@@ -102,11 +102,14 @@ final class SiteCatalogue {
   }
 
   private void tell() {
-    if (asker != null && known != null) {
+    if (asker != null) {
       told = remarks.get();
+      // Plans wait for the limits, and reading a table may take long.
+      Catalogue.Builder listing =
+          known == null ? Catalogue.newBuilder().setReading(true) : known.toBuilder();
       asker.accept(
           Envelope.newBuilder()
-              .setCatalogue(known.toBuilder().addAllRemarks(told).setLimits(limits.get()))
+              .setCatalogue(listing.addAllRemarks(told).setLimits(limits.get()))
               .build());
     }
   }

@@ -27,6 +27,16 @@ public final class ReleasePolicy {
         policy.statistics(), policy.require() == Requirement.NOTHING && isUnrestricted(policy));
   }
 
+  /** Whether its number of records may leave for a job without noise. */
+  public static boolean tellsSize(SitePolicy policy) {
+    return givesStatistics(policy) || givesSums(policy);
+  }
+
+  /** Whether only that number may leave in the clear, and nothing of what the records hold. */
+  public static boolean hidesContents(SitePolicy policy) {
+    return policy.require() != Requirement.NOTHING && !givesStatistics(policy);
+  }
+
   /** Whether exact sums of a table may leave, with the masks that the site requires. */
   private static boolean givesSums(SitePolicy policy) {
     return !needsNoise(policy)

@@ -4,6 +4,7 @@ import io.tributary.client.config.SitePolicy;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobClasses;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.store.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +44,7 @@ public final class LabelFiles {
 
   /**
    * Keeps what the client has found. A policy sends no label of fewer than {@code least-cell}
-   * records, and none under privacy, where no epsilon would cover it.
+   * records, and none under privacy or a requirement, since no noise or mask would cover it.
    */
   void found(
       String digest,
@@ -67,10 +68,10 @@ public final class LabelFiles {
     if (!Boolean.TRUE.equals(policy.sendLabels()) || labels.isEmpty()) {
       return;
     }
-    if (underPrivacy) {
+    if (underPrivacy || policy.require() != Requirement.NOTHING) {
       LoggerFactory.getLogger(LabelFiles.class)
           .warn(
-              "job={} lacks {} labels of this site, and policy.send-labels sends none under privacy: map them by data.labels, or tell the operator yourself",
+              "job={} lacks {} labels of this site, and policy.send-labels sends none under privacy or a policy.require: map them by data.labels, or tell the operator yourself",
               job,
               labels.size());
       return;

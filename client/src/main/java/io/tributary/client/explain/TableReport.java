@@ -1,7 +1,6 @@
 package io.tributary.client.explain;
 
 import io.tributary.client.SiteConfig;
-import io.tributary.client.analysis.ReleaseGate;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
@@ -94,7 +93,6 @@ public record TableReport(
               column.missingValues()));
     }
     List<DataProblem> problems = new ArrayList<>();
-    boolean oneClass = site.policy().oneClass();
     Review review = Review.NONE;
     if (site.data().image() != null && site.data().person() == null) {
       ImageColumns.of(site.data())
@@ -120,21 +118,17 @@ public record TableReport(
     } else if (job != null && (job.protectsRecords() || site.budgets().demandsNoise(job))) {
       problems.addAll(DataReport.privateFindings(site, job, data));
       problems.addAll(DataReport.ofOtherBudgets(config, job));
-      review = Datasets.toReview(job, data, oneClass).map(Dataset::privateReview).orElse(review);
+      review = Datasets.toReview(job, data, true).map(Dataset::privateReview).orElse(review);
       problems.addAll(review.problems());
     } else if (job != null) {
-      review = Datasets.toReview(job, data, oneClass).map(Dataset::review).orElse(review);
+      review = Datasets.toReview(job, data, true).map(Dataset::review).orElse(review);
       problems.addAll(review.problems());
       String refusal =
-          DataChecks.check(
-                  job,
-                  site.policy(),
-                  site.training(),
-                  new ModelTrainer(null, data)
-                      .acceptingOneClass(oneClass)
-                      .withLeastCell(site.policy().leastCell()),
-                  ReleaseGate.NONE)
-              .refusal();
+          DataChecks.refusal(
+              job,
+              site.policy(),
+              site.training(),
+              new ModelTrainer(null, data).withLeastCell(site.policy().leastCell()));
       if (refusal != null
           && problems.stream().allMatch(problem -> problem.severity() == Severity.WARNING)) {
         problems.add(new DataProblem(Severity.REFUSED, site.data().path(), null, refusal));

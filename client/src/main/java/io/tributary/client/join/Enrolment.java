@@ -9,6 +9,7 @@ import io.tributary.client.SiteConfig;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.time.Durations;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PemFiles;
@@ -17,11 +18,13 @@ import io.tributary.common.tls.TlsContexts;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.tls.TlsProvider;
 import io.tributary.common.wire.ClientMessages;
+import io.tributary.common.wire.WireLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -101,11 +104,19 @@ final class Enrolment {
                     config.tls().requirePostQuantum()),
                 ClientMessages.enrolment(request.der(), invitation.secretBytes()));
     listener.waitsFor(config.coordinator().route());
+    long begun = System.nanoTime();
     Link link = ask.apply(SigningRequest.in(directory, invitation.site()));
     if (link.isRevoked()) {
       link = ask.apply(SigningRequest.withNewKey(directory, invitation.site()));
     }
     if (link.tls() != null && link.failure() != null && link.failure().refusal().isEmpty()) {
+      Duration limit = Duration.ofMillis(WireLimits.GUEST_MILLIS);
+      if (System.nanoTime() - begun >= limit.toNanos()) {
+        throw failed(
+            "the exchange with the coordinator ran into its time-out of %s, so this machine, the link or the coordinator is slow: run the same command again"
+                .formatted(Durations.of(limit)),
+            link.failure());
+      }
       throw refused(
           "the coordinator closed the connection, as it does when no invitation is open. If a"
               + " second try ends so too, this one is used, withdrawn or expired: ask the operator",

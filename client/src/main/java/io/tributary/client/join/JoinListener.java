@@ -1,8 +1,10 @@
 package io.tributary.client.join;
 
 import io.tributary.client.explain.DataReport;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.wire.Route;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Hears how a join goes on. */
 public interface JoinListener {
@@ -11,6 +13,16 @@ public interface JoinListener {
 
   /** A check has passed, such as that of the disk. */
   default void found(String what, String finding) {}
+
+  /** Asks what a new site requires of every job. Without an answer, its file makes no choice. */
+  default Optional<Requirement> requirement() {
+    return Optional.empty();
+  }
+
+  /** Asks which column of a new site's data names the person of each row, if any does. */
+  default Optional<String> personColumn() {
+    return Optional.empty();
+  }
 
   /** The site's data is being read. */
   default void reads(Path data) {}

@@ -1,6 +1,7 @@
 package io.tributary.client.join;
 
 import io.tributary.client.config.TrainerRules;
+import io.tributary.common.job.Requirement;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param postQuantum whether to allow only the post-quantum key exchange
  * @param trainers which bring their own data; may be empty
  * @param ownTrainer whether a Java program will give the site its trainer, so that it needs no data
+ * @param require what the site requires of every job; null asks the listener
  * @param steward whether a person at the site approves each job
  * @param newRoot whether a site that has joined before may move to another root
  * @param httpsCa the authority of an ingress's own certificate; by default the system's
@@ -28,6 +30,7 @@ public record JoinRequest(
     @Nullable Integer threads,
     List<TrainerRules> trainers,
     boolean ownTrainer,
+    @Nullable Requirement require,
     boolean steward,
     boolean newRoot,
     @Nullable Path httpsCa) {}

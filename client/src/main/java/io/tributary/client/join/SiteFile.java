@@ -13,12 +13,14 @@ import io.tributary.client.data.texts.TextColumns;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.Route;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -34,6 +36,8 @@ final class SiteFile {
 
   private static final String HEADER =
       """
+      # policy.require is differential-privacy, secure-aggregation or nothing. Without that key,
+      # the site requires what TRIBUTARY_REQUIRE says, or else differential privacy.
       # This site approves every job that its policy allows, unless policy.approval is steward.
       # Then a person here approves each job first: docs/how-to/governance.md.
       """;
@@ -41,6 +45,7 @@ final class SiteFile {
   private final JoinRequest request;
   private final Path directory;
   private final JoinListener listener;
+  private @Nullable Requirement chosen;
 
   SiteFile(JoinRequest request, Path directory, JoinListener listener) {
     this.request = request;
@@ -55,6 +60,7 @@ final class SiteFile {
           "--data is missing: name this site's table, or a directory of its texts. If its own trainers load the data, give only --trainers, or --own-trainer for a Java program");
     }
 
+    chosen = request.require() != null ? request.require() : listener.requirement().orElse(null);
     return Require.checked(() ->
         SiteConfig.builder()
             .coordinator(
@@ -66,7 +72,7 @@ final class SiteFile {
             .data(data())
             .training(new SiteTraining(null, request.threads()))
             .trainers(request.trainers())
-            .policy(SitePolicy.builder().approval(approval()).build())
+            .policy(SitePolicy.builder().require(chosen).approval(approval()).build())
             .build());
   }
 
@@ -88,7 +94,15 @@ final class SiteFile {
     }
     Map<String, Object> keys = new HashMap<>(request.dataKeys());
     keys.put("path", absolute(request.data()));
-    return withColumns(Kinds.create(DataSource.class, keys));
+    DataSource found = withColumns(Kinds.create(DataSource.class, keys));
+    return found.person() == null && hasColumns(found)
+        ? Kinds.with(found, "person", listener.personColumn().orElse(null))
+        : found;
+  }
+
+  private static boolean hasColumns(DataSource data) {
+    return Files.isRegularFile(Path.of(data.path()))
+        && !data.path().matches("(?i).*\\.(txt|conll)");
   }
 
   private DataSource withColumns(DataSource stated) {
@@ -152,6 +166,7 @@ final class SiteFile {
           "trainers in %s differ from those of --trainers: change the file, or leave the option out. Nothing was changed"
               .formatted(file));
     }
+    requireSame(file, "policy.require", request.require(), config.policy().require());
     requireSame(file, "policy.approval", approval(), config.policy().approval());
     requireSame(file, "training.threads", request.threads(), config.training().threads());
     requireSame(file, "coordinator.proxy", request.proxy(), config.coordinator().proxy());
@@ -204,7 +219,11 @@ final class SiteFile {
     if (!config.trainers().isEmpty()) {
       keys.put("trainers", config.trainers());
     }
-    keys.put("policy", config.policy());
+    Map<String, Object> policy = Kinds.parameters(config.policy());
+    if (chosen == null) {
+      policy.remove("require"); // a default is no choice
+    }
+    keys.put("policy", policy);
     if (request.threads() != null) {
       keys.put("training", config.training());
     }

@@ -1,6 +1,7 @@
 package io.tributary.client.task;
 
 import io.tributary.client.analysis.ReleaseGate;
+import io.tributary.client.analysis.ReleasePolicy;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.SiteTraining;
 import io.tributary.client.consent.JobExaminer;
@@ -40,10 +41,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   /** Returns the answer of a new site with this policy, whose steward approves. */
   public static CheckAnswer simulated(
       SiteName site, JobSpec job, SitePolicy policy, SiteData data, boolean wantsValues) {
-    ModelTrainer trainer =
-        new ModelTrainer(null, data)
-            .acceptingOneClass(policy.oneClass())
-            .withLeastCell(policy.leastCell());
+    ModelTrainer trainer = new ModelTrainer(null, data).withLeastCell(policy.leastCell());
     SiteTraining training = SiteTraining.AS_THE_JOB_SAYS;
     Checked checked =
         job.protectsRecords()
@@ -67,16 +65,9 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   }
 
   CheckAnswer.Builder of(Checked checked, boolean wantsValues, ReleaseGate gate) {
-    boolean describes = PolicyChecks.givesStatistics(policy);
-    CheckAnswer.Builder answer =
-        answer(
-            checked.check(),
-            checked.kind() == JobExaminer.Kind.UNFIT_RECORDS && hasOneClass()
-                ? Obstacle.OBSTACLE_FEW_ROWS
-                : checked.obstacle(ofPolicy()),
-            describes);
+    CheckAnswer.Builder answer = answer(checked.check(), checked.obstacle(ofPolicy()), true);
     if (wantsValues
-        && describes
+        && PolicyChecks.givesStatistics(policy)
         && SiteValues.mayEnter(job)
         && (checked.kind() == JobExaminer.Kind.FITS
             || checked.kind() == JobExaminer.Kind.UNFIT_RECORDS)) {
@@ -90,18 +81,8 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     return answer;
   }
 
-  /** Whether only {@code policy.one-class} is in the way. */
-  private boolean hasOneClass() {
-    return job.data().features() != null
-        && table().filter(own -> !serves(own, policy.oneClass()) && serves(own, true)).isPresent();
-  }
-
   private Optional<SiteTable> table() {
     return data.get().filter(SiteTable.class::isInstance).map(SiteTable.class::cast);
-  }
-
-  private boolean serves(SiteTable own, boolean oneClass) {
-    return own.examples(job, oneClass, toldByTheCheck -> {}).check().refusal() == null;
   }
 
   /** Before a steward has approved, the size leaves only if the policy says so. */
@@ -111,9 +92,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         answer(
             new SiteCheck(null, objection.reason()),
             verdict == Verdict.VERDICT_REFUSES ? ofPolicy() : Obstacle.OBSTACLE_PASSING,
-            verdict == Verdict.VERDICT_RESTS
-                ? PolicyChecks.givesStatistics(policy)
-                : Boolean.TRUE.equals(policy.statistics()));
+            verdict == Verdict.VERDICT_RESTS || Boolean.TRUE.equals(policy.statistics()));
     return verdict == Verdict.VERDICT_WAITS
         ? answer.setLacking(Permission.PERMISSION_OF_STEWARD)
         : answer;
@@ -125,10 +104,11 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         : Obstacle.OBSTACLE_OTHER;
   }
 
-  private CheckAnswer.Builder answer(SiteCheck check, Obstacle obstacle, boolean describes) {
+  private CheckAnswer.Builder answer(SiteCheck check, Obstacle obstacle, boolean mayRead) {
+    boolean describes = mayRead && PolicyChecks.givesStatistics(policy);
     CheckAnswer.Builder answer =
         ClientMessages.checked(0, check, obstacle).getCheckAnswer().toBuilder();
-    if (Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
+    if (Trait.EXACT_TABLE_MODEL.holdsFor(job) || job.masksUpdates()) {
       answer.setLeastCell(policy.leastCell());
     }
     boolean accepts = check.refusal() == null;
@@ -141,21 +121,29 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     }
     if (accepts && describes && job.data().features() != null && !job.protectsRecords()) {
       table()
-          .map(own -> own.examples(job, policy.oneClass(), toldByTheCheck -> {}))
+          .map(own -> own.examples(job, true, toldByTheCheck -> {}))
           .ifPresent(examples -> answer.addAllDroppingColumns(examples.droppingColumns()));
     }
-    if (describes
+    if (mayRead
+        && ReleasePolicy.tellsSize(policy)
         && (accepts || obstacle != Obstacle.OBSTACLE_OTHER)
         && TunedDefaults.followsData(job)) {
       data.get().ifPresent(own -> answer.mergeFrom(size(job, own)));
     }
     if (accepts) {
-      conversations(job, describes, data).ifPresent(answer::setConversations);
+      conversations(job, policy, data).ifPresent(answer::setConversations);
     }
     return answer;
   }
 
   /** Returns how a site's conversations fit a job that it accepts, if there is anything to say. */
+  static Optional<ConversationFit> conversations(
+      JobSpec job, SitePolicy policy, Supplier<Optional<SiteData>> data) {
+    return ReleasePolicy.hidesContents(policy)
+        ? Optional.empty()
+        : conversations(job, PolicyChecks.givesStatistics(policy), data);
+  }
+
   static Optional<ConversationFit> conversations(
       JobSpec job, boolean givesStatistics, Supplier<Optional<SiteData>> data) {
     if (!Disclosure.describesConversations(job)) {

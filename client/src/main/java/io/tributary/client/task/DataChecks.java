@@ -1,6 +1,7 @@
 package io.tributary.client.task;
 
 import io.tributary.client.analysis.ReleaseGate;
+import io.tributary.client.analysis.ReleasePolicy;
 import io.tributary.client.analysis.SiteAnalysis;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.SiteTraining;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,6 +92,15 @@ public final class DataChecks {
     return checkedPlainly(null, job, policy, training, trainer, gate).check();
   }
 
+  /** Why the site would refuse a job, for its own eyes, or null. */
+  public static @Nullable String refusal(
+      JobSpec job, SitePolicy policy, SiteTraining training, LocalTrainer trainer) {
+    return PolicyChecks.objectionToModel(policy, job)
+        .orElseGet(() ->
+            check(job, Kinds.with(policy, "statistics", true), training, trainer, ReleaseGate.NONE)
+                .refusal());
+  }
+
   static Checked checkedPlainly(
       @Nullable String run,
       JobSpec job,
@@ -120,35 +131,51 @@ public final class DataChecks {
               () ->
                   job.method().isAnalysis()
                       ? SiteAnalysis.check(run, job, policy, trainer, gate)
-                      : gate.checkSolving(run, job, policy, trainer.check(here, steps)));
-      // Two counts that differ by one tell of one person.
-      SiteCheck told =
-          PolicyChecks.givesStatistics(policy)
-              ? found
-              : new SiteCheck(
-                  null,
-                  found.missingColumns(),
-                  Map.of(),
-                  found.otherUnits(),
-                  found.refusal(),
-                  Map.of(),
-                  Map.of());
-      if (job.masksUpdates()) { // the counts of single sites are then no one's business
-        told =
-            new SiteCheck(
-                told.usableRows(),
-                told.missingColumns(),
-                told.unknownValues(),
-                told.otherUnits(),
-                told.refusal(),
-                Map.of(),
-                Map.of());
-      }
+                      : gate.checkSolving(
+                          run,
+                          job,
+                          policy,
+                          discreetly(job, policy, () -> trainer.check(here, steps))));
       Kind unfit = found.missingColumns().isEmpty() ? Kind.UNFIT_RECORDS : Kind.UNFIT;
-      return new Checked(told, found.refusal() == null ? Kind.FITS : unfit, null);
+      return new Checked(
+          told(job, policy, found), found.refusal() == null ? Kind.FITS : unfit, null);
     } catch (TaskRefusedException e) {
       return Checked.refused(e, Kind.UNFIT_RECORDS);
     }
+  }
+
+  /** Returns the part of a check that may leave. Two counts that differ by one tell of a person. */
+  private static SiteCheck told(JobSpec job, SitePolicy policy, SiteCheck found) {
+    boolean counts = PolicyChecks.givesStatistics(policy);
+    boolean hides = ReleasePolicy.hidesContents(policy);
+    boolean byRecords = found.refusal() != null && found.missingColumns().isEmpty();
+    boolean ownCells = counts && !job.masksUpdates();
+    return new SiteCheck(
+        ReleasePolicy.tellsSize(policy) && !(hides && byRecords) ? found.usableRows() : null,
+        found.missingColumns(),
+        counts ? found.unknownValues() : Map.of(),
+        hides ? List.of() : found.otherUnits(),
+        hides && byRecords ? withheld(job, String.valueOf(found.refusal())) : found.refusal(),
+        ownCells ? found.unseenValues() : Map.of(),
+        ownCells ? found.filledValues() : Map.of());
+  }
+
+  /** Reads the records. A refusal that names no {@link Outlook} may tell what they hold. */
+  static <T> T discreetly(JobSpec job, SitePolicy policy, Supplier<T> reading) {
+    try {
+      return reading.get();
+    } catch (TaskRefusedException e) {
+      if (!ReleasePolicy.hidesContents(policy)
+          || Stream.of(Outlook.values()).anyMatch(outlook -> outlook.isThatOf(e))) {
+        throw e;
+      }
+      throw new TaskRefusedException(withheld(job, String.valueOf(e.getMessage())), e);
+    }
+  }
+
+  private static String withheld(JobSpec job, String reason) {
+    LOG.warn("job={} {}", job.name(), reason);
+    return "this site's records do not fit the job: its log and `tributary client data` there say why";
   }
 
   public static PrivateTerms privateTerms(

@@ -144,10 +144,7 @@ class AnalysisRulesTest {
         "require: secure-aggregation, analyses: [logistic] | " + LOGISTIC + " | masked: true",
         "max-rounds: 5 | " + LOGISTIC + " | max-rounds",
         "least-cell: 11 | " + CURVE + " | analysis.least-cell is 10",
-        "require: nothing | " + CURVE + ", cells: pooled | allowed",
-        "require: differential-privacy, analyses: [kaplan-meier] | "
-            + CURVE
-            + ", cells: pooled | single rows"
+        "require: nothing | " + CURVE + ", cells: pooled | allowed"
       })
   void thePolicyDecides(String policy, String analysis, String word) {
     assertThat(

@@ -14,6 +14,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
 import io.tributary.common.wire.v1.UploadOffer;
@@ -69,8 +70,7 @@ final class NamedDatasetsTest extends AskedSite {
                 .leastCell(20)
                 .maxRounds(9)
                 .maxModelBytes(1000L)
-                .statistics(false)
-                .analyses(List.of())
+                .require(Requirement.DIFFERENTIAL_PRIVACY)
                 .build());
     assertThat(site.forDataset("short").data().path())
         .isEqualTo(directory.resolve("b.csv").toString());

@@ -221,7 +221,7 @@ class PrivacyAccountTest {
     assertThat(home.resolve("outbox/" + RUN)).doesNotExist();
     train(OTHER, 4, 1);
     job = Kinds.with(job, "privacy", null);
-    assertThatThrownBy(() -> judge(0)).hasMessageContaining("takes only jobs with");
+    assertThatThrownBy(() -> judge(0)).hasMessageContaining("requires differential privacy");
   }
 
   @Test

@@ -19,6 +19,16 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
   /** A name that more groups have, such as {@code kind}, does not tell which was meant. */
   private static final int MAX_PLACES = 2;
 
+  private static final List<String> RETIRED_POLICY =
+      List.of(
+          "one-class",
+          "repeat-masked",
+          "pooled-cells",
+          "unmasked-histograms",
+          "refuse-similar-rows",
+          "least-sum",
+          "max-epsilon");
+
   /**
    * Advises on one key.
    *
@@ -30,6 +40,9 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
       return "write a space behind the colon";
     } else if ((group + key).equals("model.from")) {
       return "here it must be resolved already; give the job's file to `tributary job submit`, `coordinator start` or `simulate`, or in Java to JobFiles.read";
+    } else if (RETIRED_POLICY.contains(key) && known.contains("require")) {
+      return "policy.require decides that now: delete %s, and state `require: differential-privacy`, `secure-aggregation` or `nothing` (docs/upgrading.md)"
+          .formatted(String.join(", ", RETIRED_POLICY));
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";
     } else if (key.contains(".") && key.matches("[a-z][\\w.-]{1,100}")) {

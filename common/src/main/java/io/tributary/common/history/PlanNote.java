@@ -39,6 +39,10 @@ public record PlanNote(
     MERGED,
     @JsonProperty("pooled-cells")
     POOLED_CELLS,
+    @JsonProperty("masked")
+    MASKED,
+    @JsonProperty("requirement-unmet")
+    REQUIREMENT_UNMET,
     @JsonProperty("values-added")
     VALUES_ADDED,
     @JsonProperty("values-lacking")
@@ -123,6 +127,7 @@ public record PlanNote(
             Kind.RARE_TOKENS,
             Kind.MERGED,
             Kind.POOLED_CELLS,
+            Kind.MASKED,
             Kind.VALUES_ADDED)
         .contains(kind);
   }
@@ -131,7 +136,9 @@ public record PlanNote(
    * Returns what still holds, since a site that was left out at the start may have joined later.
    */
   public Optional<PlanNote> after(Set<String> contributors) {
-    if (kind != Kind.LEFT_OUT && kind != Kind.SMALL_SITES_LEFT_OUT) {
+    if (kind != Kind.LEFT_OUT
+        && kind != Kind.SMALL_SITES_LEFT_OUT
+        && kind != Kind.REQUIREMENT_UNMET) {
       return Optional.of(this);
     }
     List<String> absent = sites.stream().filter(site -> !contributors.contains(site)).toList();
@@ -161,6 +168,10 @@ public record PlanNote(
           case POOLED_CELLS ->
               "The job uses secure aggregation and applies the least cell to the totals, because there are few rows of a class at %s. So real sites have scores of their own only if they are large, and at least three others are small."
                   .formatted(who);
+          case MASKED ->
+              "The job uses secure aggregation, to meet the policy.require of " + who + ".";
+          case REQUIREMENT_UNMET ->
+              "The job does not meet the policy.require of " + who + why + ".";
           case VALUES_ADDED ->
               "The job takes further common values of %s from %s.".formatted(listed(keys), who);
           case VALUES_LACKING ->

@@ -11,14 +11,12 @@ import io.tributary.common.program.Trait;
 import io.tributary.common.store.Sha256;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Recognizes a job's file in the job that a coordinator offers. A site reads a file without a
  * cohort as if it had the fewest sites, and the coordinator fills in the true number. More sites
- * ask no more of this one.
+ * ask no more of this one, and neither do masks that the plan has added.
  */
 public final class FileDigests {
   /** The cohort where neither job nor caller knows the sites. */
@@ -45,32 +43,37 @@ public final class FileDigests {
     return Sha256.hex(ConfigReader.toCanonicalJson(job.model()));
   }
 
-  /** Returns the digests of the files without a cohort that cover a job. */
+  /** Returns the digests of the other files from which a plan could have made a job. */
   public static List<String> covering(JobSpec offered) {
-    if (!Submission.hasDefaults(offered)
-        || offered.method().isAnalysis()
-        || !offered.namedSites().isEmpty()) {
-      return List.of();
-    }
-    int fewest = offered.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : DEFAULT_SITES;
-    int quorum = offered.round().quorum();
-    List<JobSpec> files = new ArrayList<>();
-    withSites(offered, Math.max(fewest, quorum), quorum).ifPresent(files::add);
-    // With shared noise, a higher quorum means less noise of this site's own.
-    if (quorum > fewest && !Trait.SHARED_NOISE.holdsFor(offered)) {
-      withSites(offered, fewest, fewest).ifPresent(files::add);
-    }
-    return files.stream()
-        .flatMap(FileDigests::withEachWeight)
+    return MaskedJobs.origins(offered)
+        .flatMap(job ->
+            Stream.concat(
+                job.equals(offered) ? Stream.empty() : Stream.of(job), withOpenCohort(job)))
         .map(FileDigests::of)
         .distinct()
         .toList();
   }
 
-  private static Optional<JobSpec> withSites(JobSpec job, int cohort, int quorum) {
+  private static Stream<JobSpec> withOpenCohort(JobSpec offered) {
+    if (!Submission.hasDefaults(offered)
+        || offered.method().isAnalysis()
+        || !offered.namedSites().isEmpty()) {
+      return Stream.empty();
+    }
+    int fewest = offered.masksUpdates() ? PrivacyRules.FEWEST_MEMBERS : DEFAULT_SITES;
+    int quorum = offered.round().quorum();
+    // With shared noise, a higher quorum means less noise of this site's own.
+    boolean mayBeRaised = quorum > fewest && !Trait.SHARED_NOISE.holdsFor(offered);
+    return Stream.concat(
+            withSites(offered, Math.max(fewest, quorum), quorum),
+            mayBeRaised ? withSites(offered, fewest, fewest) : Stream.empty())
+        .flatMap(FileDigests::withEachWeight);
+  }
+
+  private static Stream<JobSpec> withSites(JobSpec job, int cohort, int quorum) {
     return cohort > job.round().cohort()
-        ? Optional.empty()
-        : valid(() ->
+        ? Stream.empty()
+        : MaskedJobs.valid(() ->
             BalancedRounds.withRateFor(job, quorum)
                 .with(job.seed(), job.rounds(), job.round().withCohort(cohort, quorum)));
   }
@@ -84,17 +87,9 @@ public final class FileDigests {
           weight *= 2) {
         UpdateRules higher =
             Kinds.with(job.update(), "max-weight", Math.min(2 * weight, JobKeys.MAX_MASKED_WEIGHT));
-        valid(() -> job.withUpdate(higher)).ifPresent(all::add);
+        MaskedJobs.valid(() -> job.withUpdate(higher)).forEach(all::add);
       }
     }
     return all.stream();
-  }
-
-  private static Optional<JobSpec> valid(Supplier<JobSpec> job) {
-    try {
-      return Optional.of(job.get());
-    } catch (IllegalArgumentException noFileGivesIt) {
-      return Optional.empty();
-    }
   }
 }

@@ -462,12 +462,18 @@ public final class FineTuningDefaults {
     String why = USUAL + ": a site counts with all its examples";
     job.fill("aggregation", AggregationRules.UNBOUNDED, why);
     if (whole.masksUpdates()) {
-      // Weights and precision share the bits of a masked value. With ten bits after the point,
-      // rounding moves a mean over 100 examples by about 0.00001.
-      int spareBits = Math.max(0, scaleBits(whole) - 10);
-      double weight = Math.scalb(whole.update().maxWeight().doubleValue(), spareBits);
-      job.fill("update.max-weight", Math.min(JobKeys.MAX_MASKED_WEIGHT, (long) weight), why);
+      job.fill("update.max-weight", maskedWeight(whole), why);
     }
+  }
+
+  /**
+   * Weights and precision share the bits of a masked value. With ten bits after the point, rounding
+   * moves a mean over 100 examples by about 0.00001.
+   */
+  static long maskedWeight(JobSpec masked) {
+    int spareBits = Math.max(0, scaleBits(masked) - 10);
+    double weight = Math.scalb(masked.update().maxWeight().doubleValue(), spareBits);
+    return Math.min(JobKeys.MAX_MASKED_WEIGHT, (long) weight);
   }
 
   private static int scaleBits(JobSpec job) {

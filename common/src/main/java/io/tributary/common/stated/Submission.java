@@ -97,6 +97,21 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
     return with(withCohort(job, found.cohort(), quorum));
   }
 
+  /** Returns it with the masks and the least cell that a plan has added to such a job. */
+  public Submission maskedAs(JobSpec found) {
+    if (!found.masksUpdates() || found.protectsRecords()) {
+      return this;
+    }
+    Submission masked =
+        MaskedJobs.isPlain(job) && MaskedJobs.obstacle(this).isEmpty() ? MaskedJobs.of(this) : this;
+    Integer leastCell = found.privacy().leastCell();
+    return leastCell != null
+            && masked.job.masksUpdates()
+            && masked.job.privacy().leastCell() == null
+        ? masked.with(MaskedJobs.pooling(masked.job, leastCell))
+        : masked;
+  }
+
   /** Returns it with a job that has been fitted to its sites. */
   public Submission with(JobSpec fitted) {
     return new Submission(fitted, openKeys, stated);

@@ -54,7 +54,7 @@ public record WireLimits(
   private static final int BESIDE_MANIFEST_BYTES = 256 * KIB;
 
   /** From the accepted connection of a peer without a certificate to its end. */
-  static final long GUEST_MILLIS = 10_000;
+  public static final long GUEST_MILLIS = 10_000;
 
   /** Connections of one address that come to nothing. */
   static final RateLimit.Rate FAILURES_OF_ADDRESS = new RateLimit.Rate(256, 50);

@@ -52,11 +52,15 @@ public record Facts(
 
     /** Adds to why it is away that it will not take a job when it returns, if that is known. */
     Site awayFrom(JobSpec job) {
-      return version
-          .flatMap(known -> known.objection(job))
-          .or(() -> new KnownLimits(this).objection(job))
+      return objection(job)
           .map(why -> new Site(name, presence, whyAway + ", and " + why, version, limits))
           .orElse(this);
+    }
+
+    Optional<String> objection(JobSpec job) {
+      return version
+          .flatMap(known -> known.objection(job))
+          .or(() -> new KnownLimits(this).objection(job));
     }
 
     boolean isAway() {
@@ -66,6 +70,11 @@ public record Facts(
 
   List<Site> away() {
     return sites.stream().filter(Site::isAway).toList();
+  }
+
+  /** Returns how many sites have ever connected, and so have told what they require. */
+  long seen() {
+    return sites.stream().filter(site -> site.presence() != Presence.NEVER_SEEN).count();
   }
 
   int connected() {

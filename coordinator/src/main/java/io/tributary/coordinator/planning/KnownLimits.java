@@ -2,6 +2,7 @@ package io.tributary.coordinator.planning;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.FileDigests;
@@ -45,6 +46,10 @@ record KnownLimits(Facts.Site site) {
                 limits.hasMaxBytes() ? limits.getMaxBytes() : null))
         .flatMap(limits -> limits.objection(job, rounds).stream())
         .findFirst();
+  }
+
+  boolean requires(JobSpec job, Requirement what) {
+    return of(job).anyMatch(limits -> limits.getRequires().equals(what.toString()));
   }
 
   boolean givesNoExactSums(JobSpec job) {

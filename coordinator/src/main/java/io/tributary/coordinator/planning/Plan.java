@@ -6,7 +6,6 @@ import io.tributary.common.stated.JobMethod;
 import io.tributary.common.stated.Submission;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** What is to happen with a job that has not begun. */
@@ -58,15 +57,13 @@ public sealed interface Plan {
    *
    * @param answers none if nothing depended on them
    * @param alternatives edits of the job that the plan offers
-   * @param unmasked the plan of a starting job before it got secure aggregation for small sites
    */
   record Outline(
       JobSpec job,
       Answers answers,
       List<Facts.Site> away,
       List<PlanNote> notes,
-      List<Alternative> alternatives,
-      Optional<Outline> unmasked) {
+      List<Alternative> alternatives) {
     public JobMethod.Kind method() {
       return JobMethod.kind(job);
     }

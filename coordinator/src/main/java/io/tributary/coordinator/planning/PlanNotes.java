@@ -27,10 +27,8 @@ final class PlanNotes {
     return List.copyOf(notes);
   }
 
-  PlanNotes copy() {
-    PlanNotes copy = new PlanNotes();
-    copy.notes.addAll(notes);
-    return copy;
+  void add(PlanNote note) {
+    notes.add(note);
   }
 
   void add(Kind kind, List<String> sites, List<String> keys, @Nullable String reason) {

@@ -5,12 +5,15 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.program.JointSteps;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.BalancedRounds;
 import io.tributary.common.stated.FittedRounds;
+import io.tributary.common.stated.MaskedJobs;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.stated.TrainedTable;
 import io.tributary.common.store.Json;
@@ -32,14 +35,18 @@ import java.util.stream.Stream;
  * function: whoever gets a {@link Plan.Ask} adds the answers to the facts, and calls it again.
  *
  * <pre>
- *   wait ─► values ─► small sites ─► rounds ─► cohort ─► exact sums
+ *   wait ─► masks ─► values ─► small sites ─► rounds ─► cohort ─► exact sums
  * </pre>
  *
- * <p>No site changes the method by its release or its limits. It is left out, and the plan says
- * what would let it in.
+ * <p>A site changes the job by requiring masks, but not by its release or its other limits. It is
+ * then left out, and the plan says what would let it in.
  */
 public final class Planner {
+  /** Stands for the least cell of a site that has not told its own. */
+  private static final int USUAL_LEAST_CELL = 10;
+
   private final Facts facts;
+  private final Requirements required;
   private final boolean wantsValues;
 
   /** Ends a pass at its first open question, so that the rules can be written as plain calls. */
@@ -55,14 +62,14 @@ public final class Planner {
   private Planner(Submission job, Facts facts) {
     this.wantsValues = job.takesValues();
     this.facts = facts;
+    this.required = new Requirements(facts.sites());
   }
 
   public static Plan plan(Submission job, Facts facts) {
     try {
       return facts
           .clocks()
-          .filter(
-              any -> mayChange(job) || (job.takesValues() && SiteValues.hasOpenCategory(job.job())))
+          .filter(any -> mayChange(job, facts))
           .flatMap(clocks -> clocks.of(job, facts))
           .orElseGet(() -> new Planner(job, facts).decide(job));
     } catch (Unanswered e) {
@@ -84,13 +91,20 @@ public final class Planner {
     return (Plan.Decided) plan;
   }
 
-  /** Whether its sites can change any of a job's keys. */
-  public static boolean mayChange(Submission job) {
+  /** Whether a site's requirement could add masks to a job. */
+  public static boolean mayMask(Submission job) {
+    return MaskedJobs.isPlain(job.job()) && MaskedJobs.obstacle(job).isEmpty();
+  }
+
+  /** Whether sites that are not here could change any of a job's keys. */
+  private static boolean mayChange(Submission job, Facts facts) {
     return Trait.EXACT_TABLE_MODEL.holdsFor(job.job())
         || job.takesAllSites()
         || job.hasOpenRounds()
         || job.hasOpenSteps()
-        || job.hasOpenRate();
+        || job.hasOpenRate()
+        || (job.takesValues() && SiteValues.hasOpenCategory(job.job()))
+        || (facts.seen() < job.job().round().cohort() && mayMask(job));
   }
 
   /** Returns the job that would run if all connected sites accepted it. */
@@ -98,22 +112,60 @@ public final class Planner {
     return cohort(job).draft(job.job());
   }
 
+  /** Meets the strictest site, unless the job could only run without it. */
   private Plan.Decided decide(Submission submitted) {
-    PlanNotes notes = new PlanNotes();
-    Submission job = withSiteValues(submitted, notes);
-    PlanNotes withoutMasks = notes.copy();
-    Optional<Submission> pooled = SmallSites.pooled(job, draft(job), this::askDraft, notes);
-    Optional<Plan.Outline> unmasked =
-        pooled
-            .filter(any -> facts.purpose() == Facts.Purpose.START && !job.job().masksUpdates())
-            .map(any -> decide(submitted, job, withoutMasks, Optional.empty()))
-            .filter(Plan.Run.class::isInstance)
-            .map(Plan.Decided::outline);
-    return decide(submitted, pooled.orElse(job), notes, unmasked);
+    if (required.needingMasks(submitted.job()).isEmpty()) {
+      return decide(submitted, submitted, Optional.empty());
+    } else if (submitted.job().masksUpdates()) {
+      return decide(submitted, withPooledCells(submitted), Optional.empty());
+    }
+    Optional<String> obstacle = MaskedJobs.obstacle(submitted);
+    if (obstacle.isPresent()) {
+      return decide(submitted, submitted, obstacle);
+    }
+    Plan.Decided masked =
+        decide(submitted, withPooledCells(MaskedJobs.of(submitted)), Optional.empty());
+    boolean wins = !required.wonBy(masked.outline().job(), masked.outline().answers()).isEmpty();
+    if (wins && masked instanceof Plan.Run) {
+      return masked;
+    }
+    Plan.Decided plain =
+        decide(
+            submitted,
+            submitted,
+            Optional.of(
+                wins
+                    ? "fewer than %d sites can take the job with it. Add sites"
+                        .formatted(masked.outline().job().round().quorum())
+                    : "the job is declined there with it too"));
+    // Of two refusals, that with masks shows what else is in the way, and can be resumed.
+    return plain instanceof Plan.Run || facts.sites().size() < PrivacyRules.FEWEST_MEMBERS
+        ? plain
+        : masked;
   }
 
-  private Plan.Decided decide(
-      Submission submitted, Submission job, PlanNotes notes, Optional<Plan.Outline> unmasked) {
+  /** A site that requires masks shows none of its own cells, so the totals get the least cell. */
+  private Submission withPooledCells(Submission masked) {
+    JobSpec job = masked.job();
+    if (job.privacy().leastCell() != null
+        || job.method().isAnalysis()
+        || job.objective() == Objective.LANGUAGE_MODEL) {
+      return masked;
+    }
+    Answers answers = askDraft(masked);
+    boolean allTell =
+        answers.saying(answer -> answer.leastCell() > 0).size() >= facts.sites().size();
+    int leastCell = Math.max(SmallSites.leastCell(answers), allTell ? 0 : USUAL_LEAST_CELL);
+    return masked.with(MaskedJobs.pooling(job, leastCell));
+  }
+
+  /**
+   * @param form the submitted job, with or without masks
+   */
+  private Plan.Decided decide(Submission submitted, Submission form, Optional<String> whyNoMasks) {
+    PlanNotes notes = new PlanNotes();
+    Submission valued = withSiteValues(form, notes);
+    Submission job = SmallSites.pooled(valued, draft(valued), this::askDraft, notes).orElse(valued);
     JobSpec wanted = draft(job);
     JobSpec chosen = wanted;
     if (Submission.hasDefaults(job.job())) {
@@ -123,7 +175,9 @@ public final class Planner {
     }
     // The notes need the answers to tell what sites merge, and for whom a table is trained.
     boolean asks =
-        facts.purpose() != Facts.Purpose.START || Trait.EXACT_TABLE_MODEL.holdsFor(wanted);
+        facts.purpose() != Facts.Purpose.START
+            || Trait.EXACT_TABLE_MODEL.holdsFor(wanted)
+            || required.bearOn(wanted);
     Answers answers =
         asks
             ? ask(chosen)
@@ -134,13 +188,20 @@ public final class Planner {
       notes.trained(wanted, chosen, ask(wanted), answers);
     }
     List<Facts.Site> away = awayFrom(chosen);
+    List<String> strict =
+        form.job().masksUpdates() && !submitted.job().masksUpdates()
+            ? required.wonBy(chosen, answers)
+            : List.of();
+    if (!strict.isEmpty()) {
+      notes.add(PlanNote.Kind.MASKED, strict, List.of(), null);
+    }
+    required.unmet(chosen, answers, whyNoMasks).forEach(notes::add);
     notes.attendance(answers, away);
     if (chosen.method() == Method.BALANCED_ROUNDS && chosen.schedule().rareTokenPasses() == 1) {
       notes.add(PlanNote.Kind.RARE_TOKENS, List.of(), List.of(), null);
     }
     notes.conversations(chosen, answers, facts.purpose() == Facts.Purpose.PREVIEW);
-    Plan.Outline outline =
-        new Plan.Outline(chosen, answers, away, notes.all(), List.of(), unmasked);
+    Plan.Outline outline = new Plan.Outline(chosen, answers, away, notes.all(), List.of());
     if (facts.purpose() == Facts.Purpose.PREVIEW) {
       outline =
           new Plan.Outline(
@@ -148,8 +209,7 @@ public final class Planner {
               answers,
               away,
               notes.all(),
-              new Alternatives(submitted, facts, this::decideEdited).to(outline),
-              unmasked);
+              new Alternatives(submitted, facts, this::decideEdited).to(outline));
     }
     int declining =
         (int)
@@ -253,9 +313,7 @@ public final class Planner {
     List<String> withoutSums =
         facts.sites().stream()
             .filter(site -> overLimit.contains(site.name()))
-            // A site that has just connected may answer before it has told its limits.
-            .filter(
-                site -> site.limits().isEmpty() || new KnownLimits(site).givesNoExactSums(wanted))
+            .filter(site -> new KnownLimits(site).givesNoExactSums(wanted))
             .map(Facts.Site::name)
             .collect(Collectors.toCollection(ArrayList::new));
     // Training in place of solving costs more than a few small sites add.
@@ -269,7 +327,12 @@ public final class Planner {
     if (withoutSums.isEmpty()) {
       return wanted;
     }
-    return TrainedTable.inPlaceOf(job)
+    // Cells that are pooled only for the sake of masks are no reason to solve.
+    boolean forMasks =
+        Trait.POOLED_CELLS.holdsFor(wanted) && !required.needingMasks(wanted).isEmpty();
+    return TrainedTable.inPlaceOf(forMasks ? job.with(MaskedJobs.unpooled(job.job())) : job)
+        .map(trained ->
+            forMasks ? MaskedJobs.pooling(trained, wanted.privacy().leastCell()) : trained)
         .map(trained -> cohort(job).settle(trained, this::ask))
         .filter(trained -> ask(trained).willing() > answers.willing())
         .filter(trained ->

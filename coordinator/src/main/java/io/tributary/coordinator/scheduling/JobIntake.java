@@ -179,7 +179,8 @@ record JobIntake(
   /** Refuses unless a stored job is this one, and can go on. */
   void requireSame(JobRow row, Submission given) {
     Submission begun = new StoredPlans(home).of(row);
-    JobSpec fitted = given.settledAs(row.spec().round()).sizedAs(row.spec()).job();
+    JobSpec fitted =
+        given.maskedAs(row.spec()).settledAs(row.spec().round()).sizedAs(row.spec()).job();
     if (!given.goesOnWith(begun)
         && !AnalysisProgram.inNewestFormat(fitted)
             .equals(AnalysisProgram.inNewestFormat(row.spec()))) {

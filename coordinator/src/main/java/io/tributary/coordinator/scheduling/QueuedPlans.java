@@ -13,7 +13,6 @@ import io.tributary.coordinator.planning.Facts;
 import io.tributary.coordinator.planning.Plan;
 import io.tributary.coordinator.planning.Planner;
 import io.tributary.coordinator.planning.StartWait;
-import io.tributary.coordinator.planning.Willingness;
 import io.tributary.coordinator.round.Attendance;
 import io.tributary.coordinator.sites.ConnectedSites;
 import io.tributary.coordinator.store.StoredPlans;
@@ -44,6 +43,7 @@ final class QueuedPlans {
     final Set<Plan.Ask> asked = new HashSet<>();
     final Map<Plan.Ask, Answers> answers = new HashMap<>();
     boolean asks; // its newest plan has a question for the sites
+    boolean awaitsLimits;
 
     Set<StartWait.Clock> over() {
       return clocks.entrySet().stream()
@@ -71,7 +71,7 @@ final class QueuedPlans {
       Timer timer,
       Supplier<Audit> audit,
       Runnable lookAgain) {
-    this.survey = new SiteSurvey(home, sites, membership, timer);
+    this.survey = new SiteSurvey(home, sites, membership, timer, this::sitesChanged);
     this.ledger = ledger;
     this.membership = membership;
     this.timer = timer;
@@ -89,7 +89,7 @@ final class QueuedPlans {
 
   boolean isPolling(JobRow row) {
     Pending job = pending.get(row.runId());
-    return job != null && !job.asked.isEmpty();
+    return job != null && (job.awaitsLimits || !job.asked.isEmpty());
   }
 
   boolean holdsAny() {
@@ -116,7 +116,7 @@ final class QueuedPlans {
     Submission job = stored.of(row);
     // A simulation has planned its job already.
     if (!(membership.isDeployed()
-            ? Submission.hasDefaults(job.job()) || job.takesValues()
+            ? Submission.hasDefaults(job.job()) || job.takesValues() || Planner.mayMask(job)
             : job.takesAllSites())
         || ledger.head(row.runId()).isPresent()
         || !ledger.answers(row.runId()).isEmpty()) {
@@ -128,6 +128,10 @@ final class QueuedPlans {
     Pending soFar = pending.computeIfAbsent(row.runId(), any -> new Pending());
     if (soFar.answers.size() < soFar.asked.size()) {
       return Optional.empty();
+    }
+    soFar.awaitsLimits = survey.awaitsLimits();
+    if (soFar.awaitsLimits) {
+      return stays(row, JobViews.ASKS_SITES);
     }
     StartWait clocks =
         new StartWait(
@@ -150,10 +154,14 @@ final class QueuedPlans {
       return ledger.job(row.runId());
     }
     soFar.asks = plan instanceof Plan.Ask;
-    String reason =
+    return stays(
+        row,
         plan instanceof Plan.Ask question
             ? ask(soFar, question)
-            : await(row, job, soFar, (Plan.Wait) plan);
+            : await(row, job, soFar, (Plan.Wait) plan));
+  }
+
+  private Optional<JobRow> stays(JobRow row, String reason) {
     if (!reason.equals(row.reason())) {
       ledger.setJobState(row.runId(), JobState.QUEUED, reason);
     }
@@ -203,13 +211,6 @@ final class QueuedPlans {
   }
 
   private void keep(JobRow row, Plan.Outline plan) {
-    plan.unmasked()
-        .ifPresent(other ->
-            stored.keepUnmasked(
-                row.runId(),
-                other.job(),
-                other.answers().sites(Willingness::mayAccept),
-                other.notes()));
     boolean changed = !plan.job().equals(row.spec());
     if (changed) {
       ledger.replaceJob(row.runId(), plan.job());
@@ -224,7 +225,7 @@ final class QueuedPlans {
   }
 
   private void tellOperator(JobRow row, Pending soFar) {
-    if (soFar.asks) { // they have come, so only a new wait is news
+    if (soFar.asks || soFar.awaitsLimits) { // they have come, so only a new wait is news
       Optional.ofNullable(soFar.clocks.get(StartWait.Clock.NOTICE)).ifPresent(Countdown::reset);
       return;
     }

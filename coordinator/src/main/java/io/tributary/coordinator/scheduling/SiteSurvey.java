@@ -56,23 +56,49 @@ final class SiteSurvey {
   private final Timer timer;
   private final KeptBySite<SiteLimits> limits;
   private final Map<Long, Poll> polls = new HashMap<>();
+  private final Map<SiteName, CompletableFuture<Void>> untold = new HashMap<>();
+  private final Runnable limitsChanged;
   private long lastPoll;
 
-  SiteSurvey(Path home, ConnectedSites connected, Membership membership, Timer timer) {
+  SiteSurvey(
+      Path home,
+      ConnectedSites connected,
+      Membership membership,
+      Timer timer,
+      Runnable limitsChanged) {
+    this.limitsChanged = limitsChanged;
     this.membership = membership;
     this.connected = connected;
     this.timer = timer;
     this.limits = KeptBySite.limits(home);
   }
 
-  /** The site may have come back with another policy, which it tells once it has read its data. */
-  void forgetLimits(SiteName site) {
-    limits.keep(site, Optional.empty());
+  /** A site that has connected may have another policy, so plans wait a moment for its limits. */
+  void expectLimits(SiteName site) {
+    CompletableFuture<Void> told = new CompletableFuture<>();
+    if (membership.isDeployed() && untold.putIfAbsent(site, told) == null) {
+      Runnable cancel =
+          timer.schedule(timer.nowMillis() + ANSWER_MILLIS, () -> stopExpecting(site));
+      var unused = told.thenRun(cancel);
+    }
+  }
+
+  boolean awaitsLimits() {
+    return !untold.isEmpty();
+  }
+
+  private void stopExpecting(SiteName site) {
+    CompletableFuture<Void> told = untold.remove(site);
+    if (told != null) {
+      told.complete(null);
+      limitsChanged.run();
+    }
   }
 
   void told(SiteName site, Catalogue catalogue) {
     if (membership.isDeployed()) {
       limits.keep(site, Optional.of(catalogue.getLimits()).filter(any -> catalogue.hasLimits()));
+      stopExpecting(site);
     }
   }
 
@@ -112,7 +138,8 @@ final class SiteSurvey {
    */
   CompletableFuture<Plan.Decided> preview(Submission job, boolean asksStewards) {
     long end = timer.nowMillis() + 2 * ANSWER_MILLIS;
-    return preview(job, factsNow(job), end)
+    return CompletableFuture.allOf(untold.values().toArray(CompletableFuture<?>[]::new))
+        .thenCompose(told -> preview(job, factsNow(job), end))
         .thenCompose(plan -> {
           Set<String> unapproved =
               Set.copyOf(plan.outline().answers().sites(Willingness.UNAPPROVED::equals));

@@ -303,6 +303,7 @@ public final class Sites {
       }
       catalogues.remove(site);
       if (capabilities.contains(Caller.ANSWERS)) {
+        plans.survey.expectLimits(site);
         connected.send(
             site,
             Envelope.newBuilder()
@@ -314,7 +315,6 @@ public final class Sites {
       if (trusted) {
         jobs.connected(site);
       }
-      plans.survey.forgetLimits(site);
       jobs.membership().keepVersion(site, jobs.membership().version(site));
       plans.sitesChanged();
       if (violations.containsKey(site)) {
@@ -367,8 +367,10 @@ public final class Sites {
         jobs.find(message.getConsent().getRunId())
             .ifPresent(job -> job.consent().answered(site, message.getConsent()));
       } else if (message.hasCatalogue()) {
-        catalogues.put(
-            site, message.getCatalogue().toBuilder().clearRemarks().clearLimits().build());
+        if (!message.getCatalogue().getReading()) {
+          catalogues.put(
+              site, message.getCatalogue().toBuilder().clearRemarks().clearLimits().build());
+        }
         plans.survey.told(site, message.getCatalogue());
         remarks.heard(site, message.getCatalogue().getRemarksList());
       } else if (message.hasCheckAnswer()) {

@@ -2,12 +2,14 @@ package io.tributary.coordinator.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.Stack;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.ReceiptSigner;
+import io.tributary.common.stated.MaskedJobs;
 import io.tributary.common.stated.Pretrained;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
@@ -70,7 +72,17 @@ public final class ScriptedSites {
     PINS_SUBMITTED,
 
     WANTS_THREE,
-    LARGE
+    LARGE,
+    WANTS_MASKS,
+    /** It requires masks, and has left. */
+    LEFT_WANTING_MASKS,
+    /** It requires masks, and tells its limits only after a while. */
+    SLOW_WANTING_MASKS,
+    WANTS_NOISE;
+
+    boolean wantsMasks() {
+      return this == WANTS_MASKS || this == LEFT_WANTING_MASKS || this == SLOW_WANTING_MASKS;
+    }
   }
 
   public final FakeTimer timer = new FakeTimer();
@@ -177,8 +189,12 @@ public final class ScriptedSites {
                                         : null;
                               });
               listener.opened(connection);
-              listener.control(connection, catalogue(manner));
-              if (manner == Manner.LEFT) {
+              if (manner == Manner.SLOW_WANTING_MASKS) {
+                timer.after(4_000, () -> listener.control(connection, catalogue(manner)));
+              } else {
+                listener.control(connection, catalogue(manner));
+              }
+              if (manner == Manner.LEFT || manner == Manner.LEFT_WANTING_MASKS) {
                 listener.closed(connection, "gone");
               }
             });
@@ -190,6 +206,10 @@ public final class ScriptedSites {
       limits.addUnsolvedMethods("logistic");
     } else if (manner == Manner.LIMITED) {
       limits.setMaxRounds(8);
+    } else if (manner.wantsMasks()) {
+      limits.setRequires(Requirement.SECURE_AGGREGATION.toString());
+    } else if (manner == Manner.WANTS_NOISE) {
+      limits.setRequires(Requirement.DIFFERENTIAL_PRIVACY.toString());
     }
     return Envelope.newBuilder()
         .setCatalogue(Catalogue.newBuilder().setLimits(SiteLimits.newBuilder().addDatasets(limits)))
@@ -207,6 +227,8 @@ public final class ScriptedSites {
         && !asked.protectsRecords()) {
       answer.setReason("too few rows").setObstacle(Obstacle.OBSTACLE_FEW_ROWS);
     } else if (manner == Manner.UNFIT
+        || (manner.wantsMasks() && MaskedJobs.isPlain(asked))
+        || (manner == Manner.WANTS_NOISE && !asked.protectsRecords())
         || (manner == Manner.WANTS_THREE && asked.round().quorum() < 3)) {
       answer.setReason("it does not suit").setObstacle(Obstacle.OBSTACLE_OTHER);
     } else if (manner == Manner.NO_SUMS && Trait.EXACT_TABLE_MODEL.holdsFor(asked)) {

@@ -14,6 +14,7 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.program.PooledState;
 import io.tributary.common.program.Trait;
@@ -77,7 +78,8 @@ record ScenarioPlan(
   Planned of(Submission written, Optional<Submission> begun, int workers) throws IOException {
     Submission job = fitted(written);
     StatedJob stated = written.stated().orElseThrow();
-    Optional<JobSpec> stored = begun.filter(run -> goesOn(job, run)).map(Submission::job);
+    Optional<JobSpec> stored =
+        begun.filter(run -> goesOn(job.maskedAs(run.job()), run)).map(Submission::job);
     if (stored.isPresent()) {
       Path home = out.resolve("coordinator");
       String run = AdminClient.orHome(home).job(stored.get().name()).job().runId();
@@ -140,11 +142,12 @@ record ScenarioPlan(
       asked = standIn && !older ? Objects.requireNonNullElse(asked, DEFAULT) : null;
     }
     if (asked != null && !asked.equals(SiteTerms.NO_POLICY)) {
-      SitePolicy policy = asked.equals(DEFAULT) ? SitePolicy.DEFAULT : read(Path.of(asked));
+      SitePolicy stated = policy(asked);
+      SitePolicy policy = SiteTerms.simulated(stated);
       asked =
-          policy.equals(SitePolicy.DEFAULT)
+          stated.equals(SitePolicy.DEFAULT)
               ? DEFAULT
-              : new String(ConfigReader.toCanonicalJson(policy), StandardCharsets.UTF_8);
+              : new String(ConfigReader.toCanonicalJson(stated), StandardCharsets.UTF_8);
       Plan.Decided plan =
           plan(
               job,
@@ -174,23 +177,42 @@ record ScenarioPlan(
   private Planned withoutPolicy(Submission all, boolean begun, @Nullable String asked) {
     Submission job = new Submission(all.job(), Set.of(), all.stated());
     SitePolicy none = SiteTerms.NONE.policy();
-    if (!job.hasOpenRounds() && !job.hasOpenSteps() && !job.hasOpenRate()) {
+    if (none.require() == Requirement.NOTHING
+        && !job.hasOpenRounds()
+        && !job.hasOpenSteps()
+        && !job.hasOpenRate()) {
       return new Planned(job.job(), new SiteTerms(asked, none, Set.of(), List.of()));
     }
     Map<SiteName, CheckAnswer> answers = new HashMap<>();
-    return told(
+    Plan.Decided plan =
         plan(
-                job,
-                none,
-                (each, site) ->
-                    answers.computeIfAbsent(
-                        site.getKey(),
-                        any -> CheckAnswers.withoutPolicy(each, site.getValue().data().get())))
-            .outline(),
-        job.job(),
-        asked,
-        none,
-        begun);
+            job,
+            none,
+            (each, site) ->
+                PolicyChecks.objectionToModel(none, each)
+                    .filter(any -> none.require() != Requirement.NOTHING)
+                    .map(why -> CheckAnswer.newBuilder().setReason(why).build())
+                    .orElseGet(() ->
+                        answers.computeIfAbsent(
+                            site.getKey(),
+                            any ->
+                                CheckAnswers.withoutPolicy(each, site.getValue().data().get()))));
+    if (plan.outline().answers().sites(Willingness::mayAccept).isEmpty()) {
+      throw UserErrorException.refused(
+          "%s is %s, so the simulated sites do not run this job: %s"
+              .formatted(Requirement.VARIABLE, none.require(), tooFewSites(plan.outline())));
+    }
+    return told(plan.outline(), job.job(), asked, none, begun);
+  }
+
+  private static SitePolicy policy(String asked) {
+    return asked.equals(DEFAULT)
+        ? SitePolicy.DEFAULT
+        : Stream.of(Requirement.values())
+            .filter(word -> word.toString().equals(asked))
+            .findFirst()
+            .map(SitePolicy.DEFAULT::orRequiring)
+            .orElseGet(() -> read(Path.of(asked)));
   }
 
   private Plan.Decided plan(
@@ -284,6 +306,13 @@ record ScenarioPlan(
   }
 
   private static String tooFewSites(Plan.Outline plan) {
+    Optional<PlanNote> unmet =
+        plan.notes().stream()
+            .filter(note -> note.kind() == PlanNote.Kind.REQUIREMENT_UNMET)
+            .findFirst();
+    if (unmet.isPresent()) {
+      return "they require " + unmet.get().reason();
+    }
     SortedMap<String, String> reasons = new TreeMap<>();
     plan.answers()
         .bySite()
@@ -309,7 +338,9 @@ record ScenarioPlan(
   private static SitePolicy read(Path file) {
     Require.that(
         Files.isRegularFile(file),
-        "--policy is " + file + " but must be default, none or a YAML file");
+        "--policy is "
+            + file
+            + " but must be default, none, a value of policy.require or a YAML file");
     ObjectNode keys = ConfigReader.readYamlKeys(file);
     JsonNode policy = keys.path("policy");
     Require.that(
@@ -319,12 +350,12 @@ record ScenarioPlan(
             + " has no group of keys named policy: write it as in a site's file, such as `policy: {least-cell: 5}`");
     ObjectNode stated = keys.withObjectProperty("policy");
     stated.remove("trusted-sites");
-    return PolicyChecks.asStated(
+    SitePolicy read =
         ConfigReader.readJson(
             stated.toString().getBytes(StandardCharsets.UTF_8),
             SitePolicy.class,
-            file + ", under policy"),
-        stated);
+            file + ", under policy");
+    return keys.hasNonNull("privacy") ? read.orRequiring(Requirement.DIFFERENTIAL_PRIVACY) : read;
   }
 
   /** Applies the scenario's options to the job. */

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
 import io.tributary.certs.CertificateAuthority;
+import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -17,6 +19,7 @@ import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.Members;
@@ -671,11 +674,14 @@ class MaskedJobTest extends VirtualFederation {
 
   @Test
   void aSiteThatDemandsMasksRefusesJobsWithoutThemAndSmallSums() {
-    policy = Kinds.with(policy, "least-sum", 4);
+    policy = SitePolicy.builder().require(Requirement.SECURE_AGGREGATION).leastCohort(4).build();
+    assertThat(PolicyChecks.objectionToModel(policy, plain()).orElseThrow())
+        .contains("requires secure aggregation");
+    assertThat(PolicyChecks.objectionToModel(policy, job(4, "")).orElseThrow())
+        .contains("least-cohort is 4");
     play(plain(), 4);
-    assertNothingLeft("the job is not masked");
     play(job(4, ""), 4);
-    assertNothingLeft("round.quorum is 3");
+    assertThat(said).noneMatch(Envelope::hasUploadOffer);
   }
 
   @Test

@@ -18,8 +18,6 @@ import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.planning.PlanView;
-import io.tributary.coordinator.store.CoordinatorHome;
-import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.views.JobViews;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.table.TableEngine;
@@ -70,11 +68,9 @@ class SmallSitesJobTest extends Consortium {
     }
     try {
       return new ModelTrainer(
-              SiteData.read(
-                  DataSource.of(
-                      Files.writeString(directory.resolve(site + ".csv"), text).toString()),
-                  null))
-          .acceptingOneClass(false);
+          SiteData.read(
+              DataSource.of(Files.writeString(directory.resolve(site + ".csv"), text).toString()),
+              null));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -187,56 +183,6 @@ class SmallSitesJobTest extends Consortium {
         .filter(site -> site.scores() != null)
         .map(RoundRecord.SiteLoss::site)
         .toList();
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 2})
-  void theLargeSitesGoOnIfTheSmallOneIsLostBeforeAnyTotal(int models) {
-    beginWithTwoLargeSitesAndSmallC();
-    String masked = row().runId();
-    var ended = core.jobs().ended("job");
-    until(() -> ledger.models(masked).size() >= models);
-    leave("c");
-    completes("job");
-
-    assertThat(trainedBy("job")).containsExactly("a", "b");
-    assertThat(scoredAlone()).containsExactly("a", "b");
-    assertThat(ended.join().outcome()).isEqualTo("completed");
-    assertThat(notes("job"))
-        .contains("without sites that have too few rows", "The first run, " + masked);
-    // The sites hold entries of the first run's log, so the coordinator must keep it.
-    startCoordinator();
-    assertThat(shown(masked.replace('.', '-')).job().state()).isEqualTo("stopped");
-    assertThat(ledger.log(masked, 0, 1)).hasSize(1);
-  }
-
-  @Test
-  void aCrashBetweenTheLedgerAndTheFilesOfAReplacedRunLosesNeither() {
-    beginWithTwoLargeSitesAndSmallC();
-    until(() -> ledger.head(row().runId()).isPresent());
-    JobRow masked = row();
-    leave("c");
-    core.suspend("test");
-    time.advance(0);
-    JobSpec plain = new StoredPlans(directory).unmasked(masked).orElseThrow().spec();
-    ledger.replaceRun(
-        masked.runId(),
-        "replaced",
-        new JobRow(
-            "job.00000001",
-            "job",
-            plain,
-            JobState.QUEUED,
-            "",
-            masked.pseudonymKey(),
-            masked.submittedAt()));
-
-    startCoordinator();
-    completes("job");
-
-    assertThat(trainedBy("job")).containsExactly("a", "b");
-    assertThat(CoordinatorHome.job(directory, masked.runId().replace('.', '-')).models())
-        .isNotEmptyDirectory();
   }
 
   @Test
