@@ -39,6 +39,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
@@ -92,21 +93,31 @@ final class CertificateIssuer {
    * Makes a root: P-384, signs certificates and revocation lists, with one intermediate below it.
    */
   Issued root() {
+    return root("Tributary root ", 1, null);
+  }
+
+  /** Makes a root for browsers, which vouches for these hosts alone. */
+  Issued pageRoot(HostNames hosts) {
+    return root("Tributary page root ", 0, hosts.constraints());
+  }
+
+  private Issued root(String title, int pathLength, NameConstraints constraints) {
     return checked(() -> {
       KeyPair pair = ellipticCurve("secp384r1");
       // The label tells two roots apart in messages: two names alike would hide a mix-up.
       byte[] label = new byte[ROOT_LABEL_BYTES];
       random.nextBytes(label);
-      X500Name name = name("Tributary root " + HexFormat.of().formatHex(label));
-      return new Issued(
-          sign(
-              authority(
-                  builder(name, name, pair.getPublic(), validity.root(), null),
-                  1,
-                  pair.getPublic(),
-                  pair.getPublic()),
-              pair.getPrivate()),
-          pair.getPrivate());
+      X500Name name = name(title + HexFormat.of().formatHex(label));
+      X509v3CertificateBuilder builder =
+          authority(
+              builder(name, name, pair.getPublic(), validity.root(), null),
+              pathLength,
+              pair.getPublic(),
+              pair.getPublic());
+      if (constraints != null) {
+        builder.addExtension(Extension.nameConstraints, true, constraints);
+      }
+      return new Issued(sign(builder, pair.getPrivate()), pair.getPrivate());
     });
   }
 
@@ -192,11 +203,19 @@ final class CertificateIssuer {
   }
 
   Issued coordinator(Issued root, HostNames hosts) {
+    return server(root, "Tributary coordinator", hosts);
+  }
+
+  Issued page(Issued root, HostNames hosts) {
+    return server(root, "Tributary page", hosts);
+  }
+
+  private Issued server(Issued root, String commonName, HostNames hosts) {
     return checked(() ->
         endEntity(
             root,
             ellipticCurve("secp256r1"),
-            "Tributary coordinator",
+            commonName,
             CertificateRole.COORDINATOR,
             hosts.subjectAlternativeNames()));
   }

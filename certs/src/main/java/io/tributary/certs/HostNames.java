@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.util.IPAddress;
 
 /**
@@ -103,6 +105,25 @@ public record HostNames(List<String> values) {
       names.add(new GeneralName(tag, value));
     }
     return new GeneralNames(names.toArray(GeneralName[]::new));
+  }
+
+  /** Permits these names alone. A kind of name that is not mentioned would be free. */
+  NameConstraints constraints() {
+    List<GeneralName> permitted = new ArrayList<>();
+    for (String value : values) {
+      permitted.add(
+          isAddress(value)
+              ? new GeneralName(
+                  GeneralName.iPAddress, value + (value.contains(":") ? "/128" : "/32"))
+              : new GeneralName(GeneralName.dNSName, value));
+    }
+    if (values.stream().allMatch(HostNames::isAddress)) {
+      permitted.add(new GeneralName(GeneralName.dNSName, "invalid"));
+    } else if (values.stream().noneMatch(HostNames::isAddress)) {
+      permitted.add(new GeneralName(GeneralName.iPAddress, "0.0.0.0/32"));
+    }
+    return new NameConstraints(
+        permitted.stream().map(GeneralSubtree::new).toArray(GeneralSubtree[]::new), null);
   }
 
   private static boolean isAddress(String name) {

@@ -127,7 +127,8 @@ class PageAccessTest extends ExampleFederation {
     serve();
     KeyStore roots = KeyStore.getInstance("JKS");
     roots.load(null, null);
-    roots.setCertificateEntry("root", TlsMaterial.loadRoot(directory.resolve("pki/ca.pem")));
+    roots.setCertificateEntry(
+        "root", TlsMaterial.loadRoot(directory.resolve("coordinator-home/page-ca.pem")));
     TrustManagerFactory managers = TrustManagerFactory.getInstance("PKIX");
     managers.init(roots);
     trust = SSLContext.getInstance("TLS");
@@ -276,6 +277,34 @@ class PageAccessTest extends ExampleFederation {
         .isInstanceOf(IOException.class);
   }
 
+  @Test
+  void aLinkForNobodyActsOnlyOnLoopback() throws Exception {
+    String command = "coordinator page --config ~coordinator.yaml";
+    Tab owner = signIn(command);
+    assertThat(owner.page).isEqualTo(PageServer.address(coordinator.home()));
+    assertThat(owner.may()).contains("POST /v1/jobs");
+    Tab away = new Tab(url, owner.pass);
+    away.ask(200, "GET /v1/jobs");
+    away.ask(403, "POST /v1/jobs", read("job.yaml"));
+
+    String me = "GET /v1/me HTTP/1.0\r\nAuthorization: Bearer %s\r\nHost: %s";
+    assertThat(raw(false, me.formatted(owner.pass, "localhost:9000"))).contains("\"operator\"");
+    for (String proxied :
+        List.of(
+            "fed.test",
+            "127.0.0.1.fed.test",
+            "127.0.0.1\r\nX-Forwarded-For: 127.0.0.1",
+            "127.0.0.1\r\nOrigin: https://fed.test")) {
+      assertThat(raw(false, me.formatted(owner.pass, proxied))).contains("\"viewer\"");
+      assertThat(raw(false, me.formatted(read("coordinator-home/admin-token"), proxied)))
+          .contains("401");
+    }
+
+    String code = run(0, command).strip().split("#code=", 2)[1];
+    String pass = new Tab(url, "none").ask(200, "POST /v1/pass", code).asText();
+    new Tab(owner.page, pass).ask(403, "POST /v1/jobs", read("job.yaml"));
+  }
+
   private String raw(boolean tls, String head) throws IOException {
     try (Socket socket =
         tls
@@ -294,8 +323,10 @@ class PageAccessTest extends ExampleFederation {
         Map.of(
                 "url: 'http://localhost'",
                 "must be https://HOST",
-                "url: 'https://other.test'",
+                "url: 'https://other.test', certificate: pki/coordinator.pem, key: pki/coordinator-key.pem",
                 "names other.test, but",
+                local + "coordinator.pem, key: pki/coordinator-key.pem",
+                "could vouch for any web site",
                 local + "coordinator.pem",
                 "go together",
                 local + "none.pem, key: pki/ca-key.pem",

@@ -218,7 +218,7 @@ public final class ClientAgent implements AutoCloseable {
                   .map(SiteConfig.Admin::https)
                   .map(https ->
                       PageCertificate.load(
-                          https, config.tls().requirePostQuantum(), options.clock())),
+                          https, home.home(), config.tls().requirePostQuantum(), options.clock())),
               Optional.ofNullable(config.admin()).map(SiteConfig.Admin::signOn),
               page(config));
     } catch (IOException e) {

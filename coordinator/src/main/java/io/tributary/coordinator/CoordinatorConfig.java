@@ -1,7 +1,6 @@
 package io.tributary.coordinator;
 
 import io.tributary.certs.HostNames;
-import io.tributary.certs.page.PageCertificate;
 import io.tributary.common.access.SignOnChecks;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.audit.EventCommand;
@@ -10,7 +9,6 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.SignOnConfig;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.page.Https;
 import io.tributary.common.system.HostLibraries;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.CertificateRole;
@@ -178,18 +176,6 @@ public record CoordinatorConfig(
               file(key, CertificateFiles.COORDINATOR_KEY),
               rootFile(),
               clock);
-    }
-
-    /** The page has the coordinator's certificate, unless it names another. */
-    Https forPage(HttpsConfig page, Clock clock) {
-      return PageCertificate.load(
-          page.certificate() != null
-              ? page
-              : page.withFiles(
-                  file(certificate, CertificateFiles.COORDINATOR),
-                  file(key, CertificateFiles.COORDINATOR_KEY)),
-          Boolean.TRUE.equals(requirePostQuantum),
-          clock);
     }
 
     /** The receipt signer's certificate. */

@@ -2,6 +2,7 @@ package io.tributary.coordinator;
 
 import io.netty.handler.ssl.SslContext;
 import io.tributary.certs.HostNames;
+import io.tributary.certs.page.PageCertificate;
 import io.tributary.common.access.CertifiedPeople;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
@@ -118,9 +119,6 @@ public final class CoordinatorServer implements AutoCloseable {
               own, TlsProvider.preferred(), config.tls().requirePostQuantum());
       Optional<CoordinatorConfig.Ingress> ingress = Optional.ofNullable(config.ingress());
       ingress.ifPresent(stated -> stated.requireHostIn(own.chain().get(0)));
-      Optional<Https> https =
-          Optional.ofNullable(config.admin().https())
-              .map(page -> config.tls().forPage(page, clock));
       Ed25519ReceiptSigner signer = new Ed25519ReceiptSigner(receipts);
       Audit audit = part(config.audit(clock));
       CertificateDesk desk =
@@ -167,6 +165,11 @@ public final class CoordinatorServer implements AutoCloseable {
                   Optional.empty()));
       owner.onFailure(core::fail);
       examine(core);
+      Optional<Https> https =
+          Optional.ofNullable(config.admin().https())
+              .map(page ->
+                  PageCertificate.load(
+                      page, home.path(), config.tls().requirePostQuantum(), clock));
       ledger.beginWriting(); // from here on the home is changed
       audit.note(Audit.user(), "started");
       parts.push(() -> audit.note("coordinator", "stopped"));

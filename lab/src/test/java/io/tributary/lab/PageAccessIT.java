@@ -57,7 +57,7 @@ class PageAccessIT {
         Path.of(System.getProperty("tributary.dist"), "bin/tributary").toAbsolutePath(), words);
   }
 
-  /** The federation's root serves the coordinator, and a hospital's, with RSA, the site. */
+  /** A hospital's root, with RSA, serves the site. The coordinator's page has its own. */
   private void certify() throws Exception {
     CertificateAuthority authority =
         new CertificateAuthority(directory.resolve("pki"), Clock.systemUTC(), Validity.DEFAULT);
@@ -75,9 +75,13 @@ class PageAccessIT {
             + "-subj /CN=north -keyout page.key -out page.pem -CA hospital.pem -CAkey hospital.key"
             + " -addext subjectAltName=DNS:north.test -addext basicConstraints=CA:FALSE");
     Files.createDirectories(directory.resolve(".pki/nssdb"));
-    for (String root : List.of("pki/ca.pem", "hospital.pem")) {
-      run(Browser.program("certutil"), "-d sql:.pki/nssdb -A -t C,, -n " + root + " -i " + root);
-    }
+    trust("hospital.pem");
+  }
+
+  /** Returns the home of a browser that trusts this root too. */
+  private String trust(String root) throws Exception {
+    run(Browser.program("certutil"), "-d sql:.pki/nssdb -A -t C,, -n " + root + " -i " + root);
+    return directory.toString();
   }
 
   private Path example(String name, String... changes) throws IOException {
@@ -109,7 +113,7 @@ class PageAccessIT {
           https: {host: 127.0.0.1, url: 'https://north.test:%d', certificate: page.pem, key: page.key}
         """;
     try (CoordinatorServer coordinator = CoordinatorServer.start(CoordinatorConfig.read(config));
-        Browser browser = new Browser(Map.of("HOME", directory.toString()));
+        Browser browser = new Browser(Map.of("HOME", trust("coordinator-home/page-ca.pem")));
         ClientHost site =
             ClientHost.open(
                 List.of(

@@ -3,6 +3,7 @@ package io.tributary.certs.page;
 import static io.tributary.common.config.UserErrorException.failed;
 
 import io.tributary.certs.HostNames;
+import io.tributary.certs.PageRoot;
 import io.tributary.common.config.HttpsConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.page.Https;
@@ -32,8 +33,10 @@ import org.bouncycastle.asn1.x509.GeneralName;
 public final class PageCertificate {
   private PageCertificate() {}
 
-  /** Reads the files that a configuration names; they may be of any authority. */
-  public static Https load(HttpsConfig config, boolean requirePostQuantum, Clock clock) {
+  /** Reads the files that a configuration names, or else those of the home's {@link PageRoot}. */
+  public static Https load(HttpsConfig stated, Path home, boolean requirePostQuantum, Clock clock) {
+    HttpsConfig config =
+        stated.certificate() == null ? PageRoot.filesFor(stated, home, clock) : stated;
     List<X509Certificate> chain =
         PemFiles.certificates(existing("certificate", config.certificate()));
     X509Certificate own = chain.get(0);
@@ -59,6 +62,11 @@ public final class PageCertificate {
     PrivateKey key = PemFiles.privateKey(existing("key", config.key()), algorithm);
     if (!TlsMaterial.belongTogether(key, own.getPublicKey())) {
       throw failed(config.key() + " is not the key of " + subject + ": check admin.https.key");
+    }
+    if (PageRoot.restsOnAFederation(own)) {
+      throw failed(
+          subject
+              + " has a root that could vouch for any web site to a browser: remove that root from the browsers, and leave admin.https.certificate and admin.https.key out");
     }
     return new Https(config, chain, key, requirePostQuantum, certifies);
   }

@@ -41,7 +41,7 @@ public abstract class PageCommand extends Verb {
       names = "--person",
       paramLabel = "NAME",
       description =
-          "Make a personal link. At a site, the person is a steward. At the coordinator, their certificate sets the role.")
+          "Make a personal link, which also acts from other machines. At a site, the person is a steward. At the coordinator, their certificate sets the role.")
   protected @Nullable String person;
 
   @Option(
@@ -115,7 +115,12 @@ public abstract class PageCommand extends Verb {
     Passes.requireLinks(home);
     String name = person;
     if (name == null) {
-      return show(home, () -> PageServer.link(home, Passes.code(home, !viewOnly)));
+      return show(
+          home,
+          () ->
+              viewOnly
+                  ? PageServer.link(home, Passes.code(home, false))
+                  : PageServer.link(home, true));
     }
     return show(
         home,

@@ -44,6 +44,11 @@ public final class GroupRoles {
     this.stamp = Sha256.hex(ConfigReader.toCanonicalJson(config));
   }
 
+  /** Whether the page's address is stated, as it is behind a proxy, and is not on loopback. */
+  boolean isBehindProxy() {
+    return config.url() != null && !Loopback.isNamedBy(config.url());
+  }
+
   String url() {
     return url;
   }

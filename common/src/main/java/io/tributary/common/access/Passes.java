@@ -49,7 +49,7 @@ public final class Passes {
       return Role.VIEWER;
     }
 
-    /** The role of a link that the home's user has made in their own name. */
+    /** The role of a link that the home's user has made in their own name, on loopback. */
     default Role ownerRole() {
       return tokenRole();
     }
@@ -156,8 +156,13 @@ public final class Passes {
     return Files.readString(file, StandardCharsets.ISO_8859_1);
   }
 
-  /** The pass for a code or a token. {@link #visitor} tells whether it counts. */
+  /** The pass for a code or a token on loopback. {@link #visitor} tells whether it counts. */
   public String exchange(String secret) throws NotSignedInException {
+    return exchange(secret, null);
+  }
+
+  /** The same from any address. A link for nobody that is opened elsewhere only ever reads. */
+  public String exchange(String secret, @Nullable String address) throws NotSignedInException {
     if (Claim.verified(secret, key).isPresent()) {
       return secret; // a pass never buys a longer one
     }
@@ -165,7 +170,15 @@ public final class Passes {
       throw linksAreOff(null);
     }
     Claim claim = isToken(secret) ? TOKEN : spend(secret);
-    return Claim.until(clock.instant().plus(PASS_LIFE), claim.kind(), claim.holder()).signed(key);
+    Claim.Kind kind = isOwnersLinkAway(claim, address) ? Claim.Kind.VIEW : claim.kind();
+    return Claim.until(clock.instant().plus(PASS_LIFE), kind, claim.holder()).signed(key);
+  }
+
+  /** A proxy may look like a browser on this machine, so where one is known, nothing is local. */
+  private boolean isOwnersLinkAway(Claim claim, @Nullable String address) {
+    return claim.kind() == Claim.Kind.ADMIN
+        && !claim.holder().isEmpty()
+        && (address != null || (groups != null && groups.isBehindProxy()));
   }
 
   /** The pass for a person whom the provider has vouched for, if a group gives them a role. */
@@ -209,7 +222,7 @@ public final class Passes {
   /**
    * Who holds a pass or a token now.
    *
-   * @param address of a request over HTTPS; null on loopback
+   * @param address of a request over HTTPS or through a proxy; null on loopback
    */
   public Visitor visitor(String secret, @Nullable String address) throws NotSignedInException {
     Claim claim =
@@ -272,7 +285,9 @@ public final class Passes {
         }
         yield new Visitor(
             claim.who(),
-            claim.holder().isEmpty() ? rules.tokenRole() : rules.ownerRole(),
+            claim.holder().isEmpty()
+                ? rules.tokenRole()
+                : isOwnersLinkAway(claim, address) ? Role.VIEWER : rules.ownerRole(),
             null,
             address);
       }

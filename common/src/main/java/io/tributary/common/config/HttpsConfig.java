@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param url what people open: {@code https://HOST[:PORT]}
  * @param host the address to listen on; default all
  * @param port to listen on; default that of the URL
- * @param certificate PEM, followed by its intermediates; null for a coordinator's own
+ * @param certificate PEM, followed by its intermediates; null for one that the page makes
  * @param key its private key; null with the certificate
  */
 public record HttpsConfig(String url, String host, Integer port, String certificate, String key) {

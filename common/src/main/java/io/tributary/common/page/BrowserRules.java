@@ -1,9 +1,11 @@
 package io.tributary.common.page;
 
+import io.tributary.common.access.Loopback;
 import io.tributary.common.http.Exchange;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Keeps other web sites out. The first defence is that a browser adds no credential by itself: the
@@ -23,6 +25,21 @@ final class BrowserRules {
           "Referrer-Policy", "no-referrer");
 
   private BrowserRules() {}
+
+  /** Whether a request to the port on loopback shows that a reverse proxy has passed it on. */
+  static boolean isProxied(Exchange exchange) {
+    return Stream.of(
+                "Forwarded",
+                "Via",
+                "X-Forwarded-For",
+                "X-Forwarded-Host",
+                "X-Forwarded-Proto",
+                "X-Real-IP")
+            .anyMatch(name -> !exchange.header(name).isEmpty())
+        || Stream.of("Host", "Origin")
+            .map(exchange::header)
+            .anyMatch(address -> !address.isEmpty() && !Loopback.isNamedBy(address));
+  }
 
   /**
    * Why a request does not come from the page itself or from a program, if so.

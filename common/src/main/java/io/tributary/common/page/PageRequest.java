@@ -97,9 +97,10 @@ final class PageRequest {
   static void serve(Page page, Https https, Exchange exchange) {
     PageFiles.protect(exchange);
     try {
-      new PageRequest(
-              page, exchange, https == null ? null : exchange.address(), new URI(exchange.target()))
-          .answer(https);
+      // A proxy's word on the browser's address is not taken: any caller could write it.
+      String address =
+          https != null ? exchange.address() : BrowserRules.isProxied(exchange) ? "proxy" : null;
+      new PageRequest(page, exchange, address, new URI(exchange.target())).answer(https);
     } catch (URISyntaxException e) {
       Answer.error(400, "the request's path is malformed").sendTo(exchange);
     } catch (UserErrorException e) {
@@ -177,7 +178,7 @@ final class PageRequest {
 
   private void signIn() throws IOException {
     String secret = exchange.shortText();
-    String pass = page.passes().exchange(secret);
+    String pass = page.passes().exchange(secret, address);
     Visitor visitor = page.passes().visitor(pass, address);
     if (!pass.equals(secret) || audit.isDue(visitor.who() + path)) {
       note(visitor, "signed-in");

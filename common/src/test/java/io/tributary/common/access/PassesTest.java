@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.SignOnConfig;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -16,6 +19,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PassesTest {
   private static final Visitor EVE = new Visitor("steward eve", Role.STEWARD, null, null);
@@ -47,6 +52,32 @@ class PassesTest {
     assertThat(start(Duration.ofDays(6)).visitor(pass, null).who()).isEqualTo(Audit.user());
     assertThatThrownBy(() -> start(Duration.ofDays(7)).visitor(pass, null))
         .hasMessageContaining("has ended");
+  }
+
+  @Test
+  void aSitesLinkForNobodyApprovesOnlyOnLoopback() throws IOException {
+    Passes passes = start(Duration.ZERO);
+    String pass = passes.exchange(Passes.code(home, true));
+    assertThat(passes.visitor(pass, null).role()).isEqualTo(Role.STEWARD);
+    assertThat(passes.visitor(pass, "proxy").role()).isEqualTo(Role.VIEWER);
+    String eve = passes.exchange(Passes.code(home, new Accounts(home).admit("eve", EVE, "")));
+    assertThat(passes.visitor(eve, "proxy").role()).isEqualTo(Role.STEWARD);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"https://north.test/page/, VIEWER", "http://127.0.0.1:7444/, STEWARD"})
+  void whereSignOnNamesAProxyALinkForNobodyOnlyReads(String url, Role role) throws IOException {
+    SignOnConfig config =
+        ConfigReader.readJson(
+            "{'issuer': 'https://login.test', 'client': 'page', 'groups': {'a': {'role': 'steward'}}, 'url': '%s'}"
+                .formatted(url)
+                .replace('\'', '"')
+                .getBytes(StandardCharsets.UTF_8),
+            SignOnConfig.class,
+            "sign-on");
+    Passes passes = new Passes(home, SITE, new GroupRoles(config, url), Clock.systemUTC());
+    assertThat(passes.visitor(passes.exchange(Passes.code(home, true)), null).role())
+        .isEqualTo(role);
   }
 
   @Test
