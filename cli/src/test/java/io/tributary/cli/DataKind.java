@@ -119,7 +119,7 @@ enum DataKind {
     return record / 2 * 37 % 199 + (record % 2 == 0 ? ".25" : ".5");
   }
 
-  private boolean hasImages() {
+  boolean hasImages() {
     return name().startsWith("IMAGES");
   }
 

@@ -117,6 +117,9 @@ class DatasetContractTest {
             .as(partition)
             .hasSize(DataKind.RECORDS)
             .doesNotHaveDuplicates();
+        assertThat(sites.stream().flatMapToLong(site -> site.persons().distinct()))
+            .as("the persons of each site by %s", partition)
+            .doesNotHaveDuplicates();
         for (SiteData site : sites) {
           Dataset dataset = Datasets.atSite(job, site, true);
           Split split = dataset.split();
@@ -128,6 +131,7 @@ class DatasetContractTest {
           if (kind != DataKind.RUNNING_TEXT) {
             assertThat(split.trainingCount())
                 .isPositive()
+                .isEven() // each person has two records
                 .isEqualTo(dataset.count() - scored.records().size());
           }
         }

@@ -23,7 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,7 +36,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A run resumes only if its data has the stored digest, and is dealt and split as before. Release
- * d3dfaffe computed the values in {@code recorded-data.txt}: add lines there, but change none.
+ * d3dfaffe computed the values in {@code recorded-data.txt}: add lines there, but change none. That
+ * release parted a person's records. Where it did, a line "by person" holds for data that names
+ * persons, and the release's line for the same data without them.
  */
 @Tag("slow")
 class RecordedDataTest {
@@ -57,13 +61,35 @@ class RecordedDataTest {
       found.add(
           kind + " private " + partition + ": " + dealt(kind, here, partition, DataKind.PRIVATE));
     }
-    assertThat(found).containsExactlyElementsOf(recorded(kind));
+    Map<String, String> released = recorded(kind + " ");
+    Map<String, String> expected = new LinkedHashMap<>(released);
+    expected.putAll(recorded("by person: " + kind + " "));
+    assertThat(found)
+        .containsExactlyElementsOf(
+            expected.entrySet().stream()
+                .map(line -> kind + " " + line.getKey() + ": " + line.getValue())
+                .toList());
+
+    if (!kind.hasImages()) { // their validation sets were of whole persons then too
+      here.write(
+          "reading.yaml", "data: {" + kind.columns().replaceFirst("person: who,?", "") + "}");
+      for (String partition : DataKind.PARTITIONS) {
+        assertThat(dealt(kind, here, partition, ""))
+            .as(partition)
+            .isEqualTo(released.get(partition));
+      }
+    }
   }
 
-  private static List<String> recorded(DataKind kind) throws IOException {
-    return Files.readAllLines(Path.of("src/test/resources/recorded-data.txt")).stream()
-        .filter(line -> line.startsWith(kind + " "))
-        .toList();
+  private static Map<String, String> recorded(String prefix) throws IOException {
+    Map<String, String> values = new LinkedHashMap<>();
+    for (String line : Files.readAllLines(Path.of("src/test/resources/recorded-data.txt"))) {
+      if (line.startsWith(prefix)) {
+        String[] parts = line.substring(prefix.length()).split(": ", 2);
+        values.put(parts[0], parts[1]);
+      }
+    }
+    return values;
   }
 
   private JsonNode begin(DataKind kind, Workspace here) throws IOException {

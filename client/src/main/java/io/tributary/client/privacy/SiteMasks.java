@@ -17,6 +17,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.ClosingTotal;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogEntry;
@@ -123,7 +124,7 @@ public final class SiteMasks {
     JobSpec job = order.terms().job();
     boolean trains = order.id().kind() == TaskId.Kind.TRAIN;
     try {
-      if (log.isPresent() && log.get().next(id) > RoundProgram.of(job).maxSequence()) {
+      if (log.isPresent() && log.get().next(id) > lastRound(job)) {
         ended(id);
         require(!trains, "the log has all rounds of this run");
         return order;
@@ -136,9 +137,9 @@ public final class SiteMasks {
         crash.reached(CrashMoment.KEY_MADE);
       }
       Run run = find(id).orElseThrow();
-      run.rounds = RoundProgram.of(job).maxSequence();
+      run.rounds = lastRound(job);
       heardOf(id);
-      if (!trains) {
+      if (!trains && !(offer.hasCommittee() && ClosingTotal.of(job).isPresent())) {
         return order;
       }
       require(offer.hasCommittee(), "the job is masked but the task has no committee");
@@ -153,6 +154,12 @@ public final class SiteMasks {
     } catch (IOException e) {
       throw new TaskRefusedException(failed(id, e), e);
     }
+  }
+
+  private static int lastRound(JobSpec job) {
+    return ClosingTotal.of(job).isPresent()
+        ? ClosingTotal.ROUND
+        : RoundProgram.of(job).maxSequence();
   }
 
   /** The statement of this site's key in a run, if it has one. */
@@ -272,15 +279,18 @@ public final class SiteMasks {
     String id = task.runId();
     JobSpec job = JobSpec.fromJson(request.getJobJson().toByteArray());
     Digest jobDigest = Digest.sha256(request.getJobJson().toByteArray());
+    boolean closes = task.kind() == TaskId.Kind.EVALUATE && ClosingTotal.of(job).isPresent();
+    int sequence = closes ? ClosingTotal.ROUND : task.round();
     require(
         job.masksUpdates()
-            && task.round() >= 1
-            && task.round() <= RoundProgram.of(job).maxSequence()
+            && (closes || (sequence >= 1 && sequence <= RoundProgram.of(job).maxSequence()))
             && request.getBaseDigest().size() == Digest.BYTES,
         "the request is of no masked round");
     Digest base = Digest.of(request.getBaseDigest().toByteArray());
-    if (log.isPresent()) {
-      require(!log.get().hasForked(id), "the coordinator has signed two histories of this run");
+    require(
+        log.isEmpty() || !log.get().hasForked(id),
+        "the coordinator has signed two histories of this run");
+    if (log.isPresent() && !closes) { // the kept model may be that of any round
       LogEntry before =
           log.get().next(id) == task.round()
               ? log.get().chain(id).last().orElseThrow()
@@ -294,16 +304,16 @@ public final class SiteMasks {
     if (!Members.read(request.getCommittee().toByteString()).rows().contains(run.own)) {
       return withoutKey();
     }
-    run.rounds = RoundProgram.of(job).maxSequence();
+    run.rounds = lastRound(job);
     heardOf(id);
     Members members = committee(id, run, request.getCommittee(), job, jobDigest);
-    MaskedRound round = new MaskedRound(id, task.round(), base, jobDigest, members);
+    MaskedRound round = new MaskedRound(id, sequence, base, jobDigest, members);
     List<Contribution> contributions = request.getContributionsList();
     ChunkSet lacking = lacking(run, contributions, job);
     ByteString set = round.set(contributions);
     MaskFile.Entry entry =
         new MaskFile.Entry(
-            task.round(),
+            sequence,
             members.digest(),
             Digest.sha256(set.toByteArray()),
             digestOf(

@@ -1,5 +1,6 @@
 package io.tributary.client.task;
 
+import com.google.protobuf.ByteString;
 import io.tributary.client.analysis.OpenAnalyses;
 import io.tributary.client.analysis.ReleaseGate;
 import io.tributary.client.config.MetricNames;
@@ -11,6 +12,7 @@ import io.tributary.client.home.Outbox;
 import io.tributary.client.home.StoredResults;
 import io.tributary.client.ports.TaskExecutor;
 import io.tributary.client.storage.ClientStorage;
+import io.tributary.client.terms.Masking;
 import io.tributary.client.terms.ReadyUpdate;
 import io.tributary.client.terms.TaskOrder;
 import io.tributary.client.terms.TrainedUpdate;
@@ -22,6 +24,8 @@ import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
+import io.tributary.client.train.data.Dataset;
+import io.tributary.client.train.data.Datasets;
 import io.tributary.client.train.data.PooledRows;
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.UserErrorException;
@@ -32,6 +36,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.program.ClosingTotal;
 import io.tributary.common.program.CountingProgram;
 import io.tributary.common.program.Exchanges;
 import io.tributary.common.program.Payload;
@@ -44,6 +49,7 @@ import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
+import io.tributary.common.wire.v1.MaskedScores;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -201,7 +207,28 @@ public final class ClientTraining {
         .keySet()
         .removeIf(name -> !PolicyChecks.lets(datasets.policyFor(order.terms().job()), name));
     TaskOrder counted = order.trainedOn(made.examples());
+    if (keepsScores(order.terms().job())) {
+      metrics.keySet().removeIf(name -> !isOverEnoughRecords(counted, name));
+    }
     return new Answer(counted, content(counted, masks, made.values(), made.note()), metrics, null);
+  }
+
+  /** Whoever simulates has the data, and may see every site's scores. */
+  private boolean keepsScores(JobSpec job) {
+    return !storage.isSimulated() && ClearScores.areAll(job, datasets.policyFor(job));
+  }
+
+  private Optional<Dataset> dataset(JobSpec job) {
+    return gate.plannedData(job)
+        .filter(any -> job.model().external() == null)
+        .map(own -> Datasets.atSite(job, own, true));
+  }
+
+  /** An accuracy is not sent with the update, as the evaluation decides whether it may leave. */
+  private boolean isOverEnoughRecords(TaskOrder order, String metric) {
+    JobSpec job = order.terms().job();
+    return metric.equals(JobSpec.TRAINING_METRICS.getFirst())
+        && ClearScores.areEnoughToTrain(order.terms(), () -> dataset(job));
   }
 
   private Answer noisyUpdate(
@@ -306,12 +333,14 @@ public final class ClientTraining {
         .orElseThrow();
   }
 
-  /** Whoever simulates has the data, and may see every site's scores. */
+  /** The coordinator asks only if what the total then leaves over is of enough sites. */
   private boolean scoresAlone(EvaluationTask task) {
     JobSpec job = task.job();
     return task.round() > 0
-        && (storage.isSimulated()
-            || PooledAnswers.mayScoreAlone(job, datasets.policyFor(job), table(job)));
+        && (keepsScores(job)
+            ? RoundProgram.of(job).hasFirstLoss()
+            : storage.isSimulated()
+                || PooledAnswers.mayScoreAlone(job, datasets.policyFor(job), table(job)));
   }
 
   private long[] analysisSums(TaskOrder order, float[] state, TaskControl control)
@@ -432,6 +461,7 @@ public final class ClientTraining {
     if (job.sizes().sentVectorBytes() > 0) {
       weights = Arrays.copyOf(weights, job.modelConfig().layout().parameterCount());
     }
+    Digest shared = order.masking() == null ? null : digest(weights);
     if (job.hasOwnModels()) {
       weights =
           storage
@@ -442,14 +472,48 @@ public final class ClientTraining {
     EvaluationTask task = new EvaluationTask(job, order.id().round(), weights);
     keepScaling(order);
     Optional<StoredResults> results = resultsOf(order);
-    return new SiteReport(
+    LocalEvaluation found =
         results.isEmpty()
             ? evaluated(order, task, control)
             : results
                 .get()
-                .evaluation(order, digest(weights), () -> evaluated(order, task, control)),
-        null,
-        classes.toReport(job, datasets.policyFor(job), trainer));
+                .evaluation(order, digest(weights), () -> evaluated(order, task, control));
+    if (!keepsScores(job)) {
+      return new SiteReport(
+          found, null, classes.toReport(job, datasets.policyFor(job), trainer), null, null);
+    } else if (!ClearScores.areEnough(job, found.exampleCount(), () -> dataset(job))) {
+      throw ClearScores.tooFew();
+    }
+    SiteReport report = ClearScores.of(job, found);
+    return order.masking() == null
+        ? report
+        : withMaskedScores(report, order, shared, found.answers());
+  }
+
+  /** Adds this site's part of the job's closing total, unless it has none to give. */
+  private static SiteReport withMaskedScores(
+      SiteReport report, TaskOrder order, Digest model, AnswerSums answers) throws IOException {
+    ClosingTotal total = ClosingTotal.of(order.terms().job()).orElseThrow();
+    Optional<long[]> part = total.part(answers);
+    if (part.isEmpty()) {
+      return report;
+    }
+    Masking masking = order.masking();
+    ByteString.Output upload = ByteString.newOutput();
+    new MaskedRound(
+            order.id().runId(), ClosingTotal.ROUND, model, order.jobDigest(), masking.members())
+        .mask(
+            masking.key(),
+            total.values().format(),
+            LongStream.of(part.get()).iterator()::nextLong,
+            part.get().length,
+            masking.secrets(),
+            upload);
+    return report.with(
+        MaskedScores.newBuilder()
+            .setSiteKey(masking.key().publicKey())
+            .setUpload(upload.toByteString())
+            .build());
   }
 
   private LocalEvaluation evaluated(TaskOrder order, EvaluationTask task, TaskControl control) {

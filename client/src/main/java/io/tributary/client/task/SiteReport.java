@@ -9,6 +9,8 @@ import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
+import io.tributary.common.wire.v1.MainScore;
+import io.tributary.common.wire.v1.MaskedScores;
 import io.tributary.common.wire.v1.PrivateReport;
 import java.util.BitSet;
 import java.util.Optional;
@@ -18,9 +20,17 @@ import org.jspecify.annotations.Nullable;
 /** A site's answer to a task of evaluation. */
 @NullMarked
 public record SiteReport(
-    LocalEvaluation evaluation, @Nullable PrivateReport privacy, Optional<BitSet> trainingClasses) {
+    LocalEvaluation evaluation,
+    @Nullable PrivateReport privacy,
+    Optional<BitSet> trainingClasses,
+    @Nullable MainScore mainScore,
+    @Nullable MaskedScores masked) {
   SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport privacy) {
-    this(evaluation, privacy, Optional.empty());
+    this(evaluation, privacy, Optional.empty(), null, null);
+  }
+
+  SiteReport with(MaskedScores part) {
+    return new SiteReport(evaluation, privacy, trainingClasses, mainScore, part);
   }
 
   Envelope message(TaskId task) {
@@ -45,6 +55,8 @@ public record SiteReport(
         .map(RightAnswers::calls)
         .ifPresent(calls -> report.setWholeCalls(calls.total()).setRightCalls(calls.right()));
     Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
+    Optional.ofNullable(mainScore).ifPresent(report::setMainScore);
+    Optional.ofNullable(masked).ifPresent(report::setMaskedScores);
     trainingClasses.ifPresent(
         bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));
     return plain.toBuilder().setEvaluationReport(report).build();

@@ -10,6 +10,7 @@ import io.tributary.common.tensor.Layout;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingResult;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.network.ExampleSplit;
 import io.tributary.training.network.NetworkExamples;
 import io.tributary.training.network.NetworkKind;
@@ -193,7 +194,12 @@ public final class NetworkTrainer implements LocalTrainer {
   private <R> R with(JobSpec job, Work<R> work) {
     try {
       NetworkExamples examples = data.of(job);
-      ExampleSplit split = ExampleSplit.of(examples, job.data().heldOutShare(), job.seed());
+      ExampleSplit split =
+          ExampleSplit.of(
+              examples,
+              table == null ? RecordPersons.NONE : table.persons(),
+              job.data().heldOutShare(),
+              job.seed());
       return work.on(examples, split);
     } catch (TrainingDivergedException e) {
       throw new TaskRefusedException("training diverged: " + e.getMessage(), e);

@@ -104,6 +104,10 @@ public record AnswerSums(
     return ClassCounts.mostProbable(probabilities);
   }
 
+  public static int sumsOfRegression(JobSpec job) {
+    return job.data().features() == null ? SUMS_OF_TEXTS : 3;
+  }
+
   private static int length(int classes) {
     return histogram(classes, classes);
   }
@@ -142,7 +146,7 @@ public record AnswerSums(
     if (job.objective() == Objective.REGRESSION) {
       return counts.isEmpty()
           && ranks.isEmpty()
-          && sums.size() == (job.data().features() == null ? SUMS_OF_TEXTS : 3)
+          && sums.size() == sumsOfRegression(job)
           && sums.get(0).signum() >= 0
           && sums.get(2).signum() >= 0;
     }

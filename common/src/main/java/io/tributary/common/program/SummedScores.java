@@ -36,7 +36,7 @@ public record SummedScores(double loss, long examples, long scored, AnswerSums a
     return ClassCounts.firstRanked(classes) * RankHistogram.bins(classes);
   }
 
-  private static int binWords(int classes) {
+  static int binWords(int classes) {
     return WORDS_OF_A_BIN * (classes * RankHistogram.bins(classes) - firstBin(classes));
   }
 
@@ -56,27 +56,23 @@ public record SummedScores(double loss, long examples, long scored, AnswerSums a
     out.wholes(
         Arrays.copyOf(
             answers.counts().stream().mapToLong(count -> count).toArray(), counts(classes)));
+    out.wholes(bins(answers.ranks(), classes));
+    return out.words();
+  }
+
+  /** Spreads the bins that are not empty over all, so that those of the sites add up. */
+  static long[] bins(List<Long> ranks, int classes) {
     long[] bins = new long[binWords(classes)];
-    List<Long> ranks = answers.ranks();
     for (int i = 0; i < ranks.size(); i += WORDS_OF_A_BIN) {
       int at = WORDS_OF_A_BIN * ((int) (ranks.get(i) / 2) - firstBin(classes));
       bins[at] = ranks.get(i) % 2;
       bins[at + 1] = ranks.get(i + 1);
       bins[at + 2] = ranks.get(i + 2);
     }
-    out.wholes(bins);
-    return out.words();
+    return bins;
   }
 
-  public static SummedScores read(long[] words, int classes) {
-    SumReader in = new SumReader(words);
-    double loss = in.real();
-    long examples = in.whole();
-    long scored = in.whole();
-    List<BigDecimal> sums =
-        Arrays.stream(in.reals(SUMS_OF_A_NUMBER)).mapToObj(BigDecimal::new).toList();
-    List<Long> counts = Arrays.stream(in.wholes(counts(classes))).boxed().toList();
-    long[] bins = in.wholes(binWords(classes));
+  static List<Long> ranks(long[] bins, int classes) {
     List<Long> ranks = new ArrayList<>();
     for (int at = 0; at < bins.length; at += WORDS_OF_A_BIN) {
       if (bins[at + 1] + bins[at + 2] != 0) {
@@ -87,6 +83,18 @@ public record SummedScores(double loss, long examples, long scored, AnswerSums a
             bins[at + 2]);
       }
     }
+    return ranks;
+  }
+
+  public static SummedScores read(long[] words, int classes) {
+    SumReader in = new SumReader(words);
+    double loss = in.real();
+    long examples = in.whole();
+    long scored = in.whole();
+    List<BigDecimal> sums =
+        Arrays.stream(in.reals(SUMS_OF_A_NUMBER)).mapToObj(BigDecimal::new).toList();
+    List<Long> counts = Arrays.stream(in.wholes(counts(classes))).boxed().toList();
+    List<Long> ranks = ranks(in.wholes(binWords(classes)), classes);
     return new SummedScores(
         loss,
         examples,

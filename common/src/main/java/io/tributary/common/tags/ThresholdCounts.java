@@ -40,7 +40,7 @@ public record ThresholdCounts(List<Long> counts) {
 
     public Counter(int labels) {
       this.labels = labels;
-      this.counts = new long[THRESHOLDS.size() * width(labels)];
+      this.counts = new long[length(labels)];
     }
 
     public void add(IntPredicate expected, float[] logits) {
@@ -64,6 +64,11 @@ public record ThresholdCounts(List<Long> counts) {
     public ThresholdCounts counted() {
       return new ThresholdCounts(Arrays.stream(counts).boxed().toList());
     }
+  }
+
+  /** Returns how many counts there are for so many labels. */
+  public static int length(int labels) {
+    return THRESHOLDS.size() * width(labels);
   }
 
   private static int width(int labels) {

@@ -4,6 +4,8 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.ShownState;
+import io.tributary.common.measures.Measure;
+import io.tributary.common.measures.Measured;
 import io.tributary.common.program.Exchanges;
 import io.tributary.common.program.HeadState;
 import io.tributary.common.program.RoundProgram;
@@ -79,10 +81,27 @@ public final class BestRound {
       boolean knowsMore = addSitesOfSolve(record) || isFirstContinuedHead(record);
       if (trained
           && record.heldOut().loss() != null
-          && (best == null || knowsMore || isBetter(record) || keepsSolvedHead(record))) {
+          && (best == null
+              || wasChosen(record)
+              || (!wasChosen(best)
+                  && (knowsMore || isBetter(record) || keepsSolvedHead(record))))) {
         best = record;
       }
     }
+  }
+
+  /** Takes the kept record anew, with its masked total. */
+  void replace(RoundRecord kept, RoundRecord summed) {
+    best = kept.equals(best) ? summed : best;
+    latest = kept.equals(latest) ? summed : latest;
+    scored = kept.equals(scored) ? summed : scored;
+  }
+
+  /** Such a record was chosen before its last evaluation, which other sites may have answered. */
+  private boolean wasChosen(RoundRecord record) {
+    return job.keep() == JobSpec.Keep.BEST
+        && record.heldOut().hasMainScores()
+        && record.heldOut().scores() != null;
   }
 
   private boolean isBetter(RoundRecord record) {
@@ -169,7 +188,11 @@ public final class BestRound {
     }
     Double target = job.evaluate() == null ? null : job.evaluate().targetAccuracy();
     Scores scores = latest.heldOut().scores();
-    if (target != null && scores != null && scores.accuracy() >= target) {
+    Measured accuracy =
+        scores == null
+            ? latest.heldOut().pooledMain().get(Measure.ACCURACY)
+            : Measured.of(scores.accuracy(), null);
+    if (target != null && accuracy != null && accuracy.value() >= target) {
       return "evaluate.target-accuracy: " + target + " is reached";
     }
     return job.stopAfter() != null && latest.round() - best.round() >= job.stopAfter()

@@ -1,14 +1,17 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.config.Checks;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.measures.Measure;
 import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.EvaluationReport;
+import io.tributary.common.wire.v1.MainScore;
 import io.tributary.common.wire.v1.PrivateReport;
 import io.tributary.common.wire.v1.TaskStage;
 import io.tributary.coordinator.round.EvaluationEvent;
@@ -20,8 +23,11 @@ import io.tributary.coordinator.round.RoundEffect;
 import io.tributary.coordinator.round.RoundEvent;
 import io.tributary.coordinator.round.SiteTask;
 import io.tributary.coordinator.round.Step;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Plays one federated evaluation, as {@link RoundDriver} plays a round. */
 final class EvaluationDriver extends Phase {
@@ -31,6 +37,7 @@ final class EvaluationDriver extends Phase {
   private final FrozenSites frozen;
   private final SeenClasses classes;
   private final Consumer<EvaluationState.Finished> audience;
+  private final Optional<ScoreOpening> total;
   private EvaluationState state;
   private boolean ended;
 
@@ -40,9 +47,11 @@ final class EvaluationDriver extends Phase {
       EvaluationPlan plan,
       ModelReference model,
       RoundHistory history,
+      Optional<ScoreOpening> total,
       Consumer<EvaluationState.Finished> audience) {
     super(context, messages, model);
     this.plan = plan;
+    this.total = total;
     this.frozen = history.frozen();
     this.classes = history.classes();
     this.machine = new EvaluationMachine(plan);
@@ -130,9 +139,11 @@ final class EvaluationDriver extends Phase {
               report.hasPrivacy() && context.spec().protectsRecords()
                   ? privacy(report.getPrivacy())
                   : null,
-              rightAnswers(report));
+              rightAnswers(report),
+              report.hasMainScore() ? mainScore(report.getMainScore()) : null);
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       classes.reported(site, report);
+      total.ifPresent(sum -> sum.reported(site, report.getMaskedScores()));
       event = new EvaluationEvent.Reported(context.now(), site, loss);
     } catch (IllegalArgumentException e) {
       event = new EvaluationEvent.ReportRefused(context.now(), site, e.getMessage());
@@ -152,6 +163,21 @@ final class EvaluationDriver extends Phase {
             report.getWholeCalls() == 0
                 ? null
                 : new RightAnswers(report.getRightCalls(), report.getWholeCalls(), null));
+  }
+
+  private Map<String, Double> mainScore(MainScore score) {
+    if (score.getMeasure().isEmpty() || context.spec().protectsRecords()) {
+      return Map.of();
+    }
+    Measure measure =
+        Stream.of(Measure.headline(context.spec()), Measure.AUC)
+            .filter(each -> each.key().equals(score.getMeasure()))
+            .findFirst()
+            .orElseThrow(
+                () -> new IllegalArgumentException("main_score is no main score of this job"));
+    Checks.range(
+        "main_score", score.getValue(), 0, measure == Measure.RMSE ? HeldOutLoss.MAX_LOSS : 1);
+    return Map.of(measure.key(), score.getValue());
   }
 
   private static AnswerSums answers(EvaluationReport report) {
@@ -205,7 +231,8 @@ final class EvaluationDriver extends Phase {
 
   private void perform(RoundEffect.OfTask effect) {
     switch (effect) {
-      case RoundEffect.Offer offer -> messages.offer(offer.site(), task, model, remainingMillis());
+      case RoundEffect.Offer offer ->
+          messages.offer(offer.site(), task, model, remainingMillis(), total.isPresent());
       case RoundEffect.Conclude conclude -> messages.conclude(conclude, task);
       case RoundEffect.WakeAt(long atMillis) -> wakeAt(atMillis);
     }

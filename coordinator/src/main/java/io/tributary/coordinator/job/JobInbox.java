@@ -39,6 +39,8 @@ public final class JobInbox {
   /** Whether what sites ask can be answered: it is known which tasks are open, if any. */
   private boolean isAnswering;
 
+  private Optional<ScoreOpening> scores = Optional.empty();
+
   /** The entry of the head, sent to every site and read once for all: it never changes. */
   private Optional<Envelope> newestEntry = Optional.empty();
 
@@ -135,11 +137,18 @@ public final class JobInbox {
   /** A site connected, whichever job it works for: openings are no tasks. */
   public void memberConnected(SiteName site) {
     roundDriver().flatMap(RoundDriver::opening).ifPresent(opening -> opening.connected(site));
+    scores.ifPresent(total -> total.memberConnected(site));
   }
 
   /** A member answered; an answer that is not needed any more is ignored. */
   public void memberAnswered(SiteName site, OpenAnswer answer) {
     roundDriver().ifPresent(driver -> driver.memberAnswered(site, answer));
+    scores.ifPresent(total -> total.memberAnswered(site, answer));
+  }
+
+  /** Hands what members say to the job's closing total from now on. */
+  void closesWith(ScoreOpening total) {
+    scores = Optional.of(total);
   }
 
   /** Chunks of an update have arrived. */

@@ -4,6 +4,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.ShownState;
+import io.tributary.common.program.ClosingTotal;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Stage;
 import io.tributary.common.receipts.StatementException;
@@ -364,6 +365,14 @@ public final class JobRunner {
 
   private void evaluate(
       EvaluationPlan plan, ModelReference model, Consumer<EvaluationState.Finished> then) {
+    evaluate(plan, model, Optional.empty(), then);
+  }
+
+  private void evaluate(
+      EvaluationPlan plan,
+      ModelReference model,
+      Optional<ScoreOpening> total,
+      Consumer<EvaluationState.Finished> then) {
     state = ShownState.EVALUATING;
     open(
         new EvaluationDriver(
@@ -372,6 +381,7 @@ public final class JobRunner {
             plan,
             model,
             history,
+            total,
             finished -> {
               closePhase();
               then.accept(finished);
@@ -404,14 +414,18 @@ public final class JobRunner {
     }
   }
 
+  private void foundCommittee() throws StatementException {
+    if (context.masks().isPresent()) {
+      JobMasks masks = context.masks().get();
+      masks.found(
+          context.crash(),
+          site -> history.frozen().admits(site) && !sites.roundZero().hasLeft(site));
+    }
+  }
+
   private void train(ModelReference base, Optional<Recovered> recovered) {
     try {
-      if (context.masks().isPresent()) {
-        JobMasks masks = context.masks().get();
-        masks.found(
-            context.crash(),
-            site -> history.frozen().admits(site) && !sites.roundZero().hasLeft(site));
-      }
+      foundCommittee();
     } catch (StatementException e) {
       ending.end(JobState.FAILED, e.getMessage());
       return;
@@ -513,7 +527,8 @@ public final class JobRunner {
       evaluated(result, null);
     } else if (context.spec().evaluatesOnTest()) {
       evaluated(result, test.orElseThrow().judge(model));
-    } else if (model.scores().isPresent() && !plans.asksOwnScores(model.round())) {
+    } else if (model.scores().isPresent()
+        && !history.asksOwnScores(model.round(), plans.asksOwnScores(model.round()))) {
       evaluated(result, history.heldOut(model.scores().get(), model.round(), List.of()));
     } else {
       evaluate(
@@ -542,7 +557,8 @@ public final class JobRunner {
 
   /**
    * No more rounds. A finished model that is not the newest is evaluated once more: that brings it
-   * to every site before the job ends, and this process with it.
+   * to every site before the job ends, and this process with it. So is one whose scores are summed
+   * under masks.
    */
   private void finish(ModelReference newest) {
     RoundRecord kept = history.best().kept(true).orElseThrow();
@@ -557,26 +573,72 @@ public final class JobRunner {
               .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
               .orElse(kept.heldOut().whyNoLoss()));
     } else if (kept.round() == last && kept.modelDigest().equals(newest.digest())) {
-      ending.end(JobState.COMPLETED, why);
+      if (closingTotal(kept).isPresent()) {
+        deliver(newest, newest.round(), kept, why);
+      } else {
+        ending.end(JobState.COMPLETED, why);
+      }
     } else {
       context
           .pending()
           .whenDone(
               context.models().finish(kept.round(), kept.modelDigest()),
-              model -> deliver(model, kept.round(), why),
+              model -> deliver(model, kept.round(), kept, why),
               failure -> bestIsLost(failure, kept.round(), last));
     }
   }
 
-  private void deliver(ModelReference best, int bestRound, String why) {
+  /** Empty unless a masked total can give the scores that a record lacks. */
+  private Optional<ClosingTotal> closingTotal(RoundRecord kept) {
+    return ClosingTotal.of(context.spec())
+        .filter(any ->
+            context.masks().isPresent()
+                && kept.heldOut().scores() == null
+                && kept.heldOut().hasMainScores());
+  }
+
+  private Optional<ScoreOpening> opening(ClosingTotal total, ModelReference model) {
+    try {
+      foundCommittee(); // a job without rounds has none yet
+    } catch (StatementException e) {
+      LOG.warn("job={} has no total of its scores: {}", context.runId(), e.getMessage());
+      return Optional.empty();
+    }
+    ScoreOpening opening = new ScoreOpening(context, total, model);
+    inbox.closesWith(opening);
+    return Optional.of(opening);
+  }
+
+  private void deliver(ModelReference best, int bestRound, RoundRecord kept, String why) {
     if (context.spec().evaluatesOnTest() || ending.isStopping()) { // nothing is left to stop
       ending.end(JobState.COMPLETED, why);
     } else if (!ending.isHalted()) {
       RoundRules rules = context.spec().round();
       EvaluationPlan plan =
           plans.evaluation(round, rules.quorum(), rules.rejoinGraceMillis(), Optional.empty());
+      Optional<ScoreOpening> total = closingTotal(kept).flatMap(sum -> opening(sum, best));
       evaluate(
-          Kinds.with(plan, "round", bestRound), best, _ -> ending.end(JobState.COMPLETED, why));
+          Kinds.with(plan, "round", bestRound),
+          best,
+          total,
+          evaluation -> {
+            if (total.isEmpty() || ending.isStopping()) {
+              ending.end(JobState.COMPLETED, why);
+            } else {
+              total
+                  .get()
+                  .open(
+                      evaluation,
+                      answers -> {
+                        if (!done().isDone()) {
+                          answers.ifPresent(all -> history.summed(kept, evaluation, all));
+                        }
+                        if (!done().isDone() && !ending.isHalted()) {
+                          ending.end(JobState.COMPLETED, why);
+                        }
+                      });
+            }
+          });
     }
   }
 

@@ -33,6 +33,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,21 +78,42 @@ final class Opening {
       List<RoundEffect.Contribution> updates,
       MaskedSum sum,
       List<ByteString> nonces) {
+    this(
+        context,
+        task,
+        round,
+        sum,
+        contributions(context.masks().orElseThrow().uploadKeys(task.round()), updates, nonces));
+  }
+
+  private static Stream<Contribution> contributions(
+      Map<SiteName, ByteString> keys,
+      List<RoundEffect.Contribution> updates,
+      List<ByteString> nonces) {
+    return IntStream.range(0, updates.size())
+        .mapToObj(i ->
+            Contribution.newBuilder()
+                .setSiteKey(keys.get(updates.get(i).site()))
+                .setNonce(nonces.get(i))
+                .setUpdateDigest(ByteString.fromHex(updates.get(i).receipt().updateDigest()))
+                .build());
+  }
+
+  /** The same for any parts. The sum of an evaluation is opened in memory only. */
+  Opening(
+      JobContext context,
+      TaskId task,
+      MaskedRound round,
+      MaskedSum sum,
+      Stream<Contribution> parts) {
     this.context = context;
     this.masks = context.masks().orElseThrow();
     this.task = task;
     this.sum = sum;
     this.members = round.members();
     this.awaited = new TreeSet<>(members.names());
-    Map<SiteName, ByteString> keys = masks.uploadKeys(task.round());
     List<Contribution> contributions =
-        IntStream.range(0, updates.size())
-            .mapToObj(i ->
-                Contribution.newBuilder()
-                    .setSiteKey(keys.get(updates.get(i).site()))
-                    .setNonce(nonces.get(i))
-                    .setUpdateDigest(ByteString.fromHex(updates.get(i).receipt().updateDigest()))
-                    .build())
+        parts
             .sorted(
                 Comparator.comparing(
                     Contribution::getSiteKey, ByteString.unsignedLexicographicalComparator()))
@@ -243,6 +265,10 @@ final class Opening {
                 task,
                 site,
                 site));
+    if (task.kind() == TaskId.Kind.EVALUATE) {
+      var unusedSame = sum.with(opened.key());
+      return;
+    }
     context
         .ledger()
         .keepMask(

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.ValidationJob;
@@ -27,10 +28,8 @@ import io.tributary.coordinator.round.SiteTask;
 import io.tributary.coordinator.round.SiteTasks;
 import io.tributary.coordinator.round.UpdateReceipt;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,7 @@ final class RoundHistory {
   private record Key(int round, int attempt) {}
 
   private final JobContext context;
-  private final Deque<RoundRecord> recent = new ArrayDeque<>();
+  private final List<RoundRecord> recent = new ArrayList<>();
   private final List<Double> overheads = new ArrayList<>();
   private final Set<Key> recorded = new HashSet<>();
 
@@ -69,7 +68,7 @@ final class RoundHistory {
   private long upAtStart;
   private long downAtStart;
 
-  private Double initialLoss;
+  private RoundRecord.HeldOut initial; // null before round 0 has its record
   private final BestRound best;
   private final FrozenSites frozen;
   private final SeenClasses classes;
@@ -134,6 +133,53 @@ final class RoundHistory {
     append(result.round() == 0 ? Exchanges.SOLVED : "committed", result, heldOut);
   }
 
+  /** Gives the kept model's record the evaluation whose answers were summed under masks. */
+  void summed(RoundRecord kept, EvaluationState.Finished evaluation, AnswerSums total) {
+    RoundRecord.HeldOut heldOut;
+    try {
+      heldOut = heldOut(evaluation, Optional.of(total));
+    } catch (IllegalArgumentException e) {
+      LOG.warn("job={} has no total of its scores: {}", context.runId(), e.getMessage());
+      return;
+    }
+    if (heldOut.scores() != null) {
+      RoundRecord record = Kinds.with(kept, "held-out", heldOut);
+      context
+          .ledger()
+          .replaceRecord(context.runId(), kept.round(), kept.attempt(), Json.of(record));
+      recent.replaceAll(each -> each.equals(kept) ? record : each);
+      best.replace(kept, record);
+      context.journal().accept(record);
+      logScores(record);
+    }
+  }
+
+  /**
+   * Whether the sites of a pooled table are asked for their own scores. The total, less these, must
+   * be of enough sites: its histograms of those that keep theirs, and its loss of those that give
+   * none.
+   *
+   * @param otherwise holds if no site has given only a main score
+   */
+  boolean asksOwnScores(int sequence, boolean otherwise) {
+    if (initial == null || !initial.hasMainScores()) {
+      return otherwise;
+    }
+    Set<SiteName> silent =
+        new HashSet<>(RoundPlans.sitesOf(context.ledger(), context.job(), sequence));
+    int all = silent.size();
+    initial.sites().stream()
+        .filter(site -> site.mainScore() != null)
+        .forEach(site -> silent.remove(new SiteName(site.site())));
+    return all - silent.size() >= PrivacyRules.FEWEST_MEMBERS
+        && (silent.isEmpty()
+            || initial.sites().stream()
+                    .filter(
+                        site -> site.loss() == null && silent.contains(new SiteName(site.site())))
+                    .count()
+                >= PrivacyRules.FEWEST_MEMBERS);
+  }
+
   /** Returns how many sites have answered the last evaluation. */
   int sitesLately() {
     return best.kept(false)
@@ -147,7 +193,7 @@ final class RoundHistory {
   }
 
   Double initialLoss() {
-    return initialLoss;
+    return initial == null ? null : initial.loss();
   }
 
   FrozenSites frozen() {
@@ -210,11 +256,16 @@ final class RoundHistory {
     context.ledger().addRecord(context.runId(), round, attempt.attempt(), Json.of(record));
     context.crash().reached(CrashMoment.ROUND_RECORDED);
     context.journal().accept(record);
+    logScores(record);
+  }
+
+  private void logScores(RoundRecord record) {
+    RoundRecord.HeldOut heldOut = record.heldOut();
     if (heldOut != null && heldOut.scores() != null) {
       LOG.info(
           "job={} round={} {}",
           context.runId(),
-          ShownRound.of(context.spec(), round, record.outcome()),
+          ShownRound.of(context.spec(), record.round(), record.outcome()),
           ScoreWords.sentence(context.spec(), heldOut.scores()));
     }
   }
@@ -230,7 +281,7 @@ final class RoundHistory {
     classes.add(record);
     best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
     if (record.outcome().equals("initial")) {
-      initialLoss = record.heldOut().loss();
+      initial = record.heldOut();
     }
     if (record.outcome().equals("committed")) {
       overheads.add(record.overheadSeconds());
@@ -320,6 +371,14 @@ final class RoundHistory {
 
   /** What the sites have reported, together. */
   RoundRecord.HeldOut heldOut(EvaluationState.Finished evaluation) {
+    return heldOut(evaluation, Optional.empty());
+  }
+
+  /**
+   * Without a masked total, there are no scores of all sites if one keeps its answers to itself.
+   */
+  private RoundRecord.HeldOut heldOut(
+      EvaluationState.Finished evaluation, Optional<AnswerSums> total) {
     List<HeldOutLoss> reports = new ArrayList<>();
     AnswerSums answers = AnswerSums.NONE;
     for (SiteTask task : evaluation.tasks().values()) {
@@ -327,6 +386,14 @@ final class RoundHistory {
           && !reported.loss().answers().equals(AnswerSums.NONE)) {
         answers = answers.plus(reported.loss().answers());
       }
+    }
+    boolean partial =
+        evaluation.tasks().values().stream()
+            .anyMatch(task ->
+                task.state() instanceof SiteState.Reported reported
+                    && reported.loss().mainScore() != null);
+    if (partial) {
+      answers = total.orElse(AnswerSums.NONE);
     }
     Double threshold =
         (ValidationJob.isOne(context.spec())
@@ -341,11 +408,13 @@ final class RoundHistory {
       Long exampleCount = null;
       Scores scores = null;
       RightAnswers right = null;
+      Map<String, Double> main = null;
       if (state instanceof SiteState.Reported reported) { // in the order of names: fixed sums
         reports.add(reported.loss());
         loss = reported.loss().loss();
         exampleCount = reported.loss().exampleCount();
         right = reported.loss().rightAnswers();
+        main = reported.loss().mainScore();
         scores = reported.loss().answers().scores(context.spec(), exampleCount, threshold);
         if (scores != null) {
           answered += exampleCount;
@@ -361,9 +430,14 @@ final class RoundHistory {
               loss,
               exampleCount,
               scores,
-              right));
+              right,
+              main));
     }
     HeldOutLoss.Sum loss = HeldOutLoss.union(reports);
+    if (partial) {
+      answered = loss.exampleCount();
+      answers.requirePossible(context.spec(), answered);
+    }
     long asked = // a report that failed a check is no answer: else one liar's could stand for all
         evaluation.tasks().values().stream()
             .filter(task -> !(task.state() instanceof SiteState.Refused no) || no.failedCheck())

@@ -4,12 +4,17 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.measures.Measure;
+import io.tributary.common.measures.Measured;
+import io.tributary.common.measures.Scored;
 import io.tributary.common.program.SummedScores;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How one attempt at a round ended: one line of {@code rounds.jsonl}, and the history of the admin
@@ -190,6 +195,46 @@ public record RoundRecord(
       this(loss, lossTotal, exampleCount, reason, sites, null, null, null, null, null);
     }
 
+    /** Whether some site has given only its main score. */
+    public boolean hasMainScores() {
+      return sites.stream().anyMatch(site -> site.mainScore() != null);
+    }
+
+    /**
+     * Returns what the sites' main scores tell of all their examples. An AUC or F1 does not add up.
+     */
+    public Map<Measure, Measured> pooledMain() {
+      List<SiteLoss> counted = sites.stream().filter(SiteLoss::counts).toList();
+      for (Measure measure : List.of(Measure.ACCURACY, Measure.RMSE)) {
+        if (loss != null
+            && hasMainScores()
+            && counted.stream().allMatch(site -> site.value(measure) != null)) {
+          double power = measure == Measure.RMSE ? 2 : 1;
+          double total =
+              counted.stream()
+                  .mapToDouble(site -> Math.pow(site.value(measure), power) * site.exampleCount())
+                  .sum();
+          return Map.of(
+              measure, new Measured(Math.pow(total / exampleCount, 1 / power), null, null));
+        }
+      }
+      return Map.of();
+    }
+
+    /**
+     * Whether both cover the same sites and as many examples, so that their scores can be compared.
+     */
+    public boolean coversSameAs(HeldOut other) {
+      return exampleCount == other.exampleCount && covered().equals(other.covered());
+    }
+
+    private Set<String> covered() {
+      return sites.stream()
+          .filter(SiteLoss::counts)
+          .map(SiteLoss::site)
+          .collect(Collectors.toSet());
+    }
+
     /** Why there is no loss; null if there is one. */
     public String whyNoLoss() {
       return loss == null ? reason : null;
@@ -206,6 +251,8 @@ public record RoundRecord(
    * @param exampleCount of its own held-out part, as it said
    * @param scores of that part, as it said
    * @param rightAnswers of that part's conversations, if it has said
+   * @param mainScore by its key, or empty, in place of the scores of a site that keeps them to
+   *     itself
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record SiteLoss(
@@ -215,7 +262,34 @@ public record RoundRecord(
       @JsonAlias("natsPerByte") Double loss,
       @JsonAlias("byteCount") Long exampleCount,
       Scores scores,
-      RightAnswers rightAnswers) {
+      RightAnswers rightAnswers,
+      Map<String, Double> mainScore) {
+    /** A report that keeps nothing back. */
+    public SiteLoss(
+        String site,
+        String state,
+        String reason,
+        Double loss,
+        Long exampleCount,
+        Scores scores,
+        RightAnswers rightAnswers) {
+      this(site, state, reason, loss, exampleCount, scores, rightAnswers, null);
+    }
+
+    /** Returns the score that it gave in place of all others, if any. */
+    public Map<Measure, Measured> main() {
+      return Stream.of(Measure.values())
+          .filter(measure -> mainScore != null && mainScore.containsKey(measure.key()))
+          .collect(
+              Collectors.toMap(
+                  measure -> measure,
+                  measure -> new Measured(mainScore.get(measure.key()), null, null)));
+    }
+
+    private Double value(Measure measure) {
+      return new Scored(null, null, null, scores, null, main(), null).value(measure);
+    }
+
     /** Whether the site's data is in the total, also where only a masked sum has it. */
     public boolean counts() {
       return loss != null || state.equals(SummedScores.STATE);

@@ -49,6 +49,16 @@ final class TaskMessages {
   }
 
   void offer(SiteName site, TaskId task, ModelReference model, long remainingMillis) {
+    offer(site, task, model, remainingMillis, task.kind() == TaskId.Kind.TRAIN);
+  }
+
+  /** A site of a masked job masks its answer if the offer has the committee. */
+  void offer(
+      SiteName site,
+      TaskId task,
+      ModelReference model,
+      long remainingMillis,
+      boolean withCommittee) {
     TaskOffer.Builder offer =
         TaskOffer.newBuilder()
             .setKey(task.toProto())
@@ -62,7 +72,7 @@ final class TaskMessages {
           (task.kind() == TaskId.Kind.TRAIN ? next.stage() : Stage.training(next.roundsDone()))
               .toProto());
     }
-    if (task.kind() == TaskId.Kind.TRAIN) {
+    if (withCommittee) {
       context.masks().ifPresent(masks -> offer.setCommittee(masks.members().committee()));
     }
     boolean unusedSent =

@@ -166,6 +166,11 @@ public abstract class ForwardingLedger implements Ledger {
   }
 
   @Override
+  public void replaceRecord(String runId, int round, int attempt, String json) {
+    rows.replaceRecord(runId, round, attempt, json);
+  }
+
+  @Override
   public List<String> records(String runId) {
     return rows.records(runId);
   }

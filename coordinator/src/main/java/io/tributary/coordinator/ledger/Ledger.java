@@ -204,6 +204,9 @@ public interface Ledger extends AutoCloseable {
    */
   void addRecord(String runId, int round, int attempt, String json);
 
+  /** The same in place of the record that stands. */
+  void replaceRecord(String runId, int round, int attempt, String json);
+
   /** All records in the order of rounds and attempts. */
   List<String> records(String runId);
 

@@ -74,11 +74,13 @@ final class LogTable {
             .anyMatch(entry -> StatementBodies.hash(entry).equals(promise.entry()));
   }
 
-  /** The first one of an attempt stands. */
-  void addRecord(long job, int round, int attempt, String json) {
+  void addRecord(long job, int round, int attempt, String json, boolean replaces) {
     statements.insert(
         "INSERT INTO records (run, round, attempt, json, checksum) VALUES (?, ?, ?, ?, ?)"
-            + " ON CONFLICT (run, round, attempt) DO NOTHING",
+            + " ON CONFLICT (run, round, attempt) DO "
+            + (replaces
+                ? "UPDATE SET json = excluded.json, checksum = excluded.checksum"
+                : "NOTHING"),
         job,
         round,
         attempt,

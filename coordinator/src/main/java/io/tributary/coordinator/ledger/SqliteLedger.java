@@ -526,10 +526,19 @@ public final class SqliteLedger implements Ledger {
 
   @Override
   public void addRecord(String runId, int round, int attempt, String json) {
+    keepRecord(runId, round, attempt, json, false);
+  }
+
+  @Override
+  public void replaceRecord(String runId, int round, int attempt, String json) {
+    keepRecord(runId, round, attempt, json, true);
+  }
+
+  private void keepRecord(String runId, int round, int attempt, String json, boolean replaces) {
     write(() -> {
       Optional<JobTable.Stored> found = jobs.find(runId);
       OrderRules.known(found.map(JobTable.Stored::row), runId);
-      log.addRecord(found.orElseThrow().number(), round, attempt, json);
+      log.addRecord(found.orElseThrow().number(), round, attempt, json, replaces);
       return null;
     });
   }

@@ -97,7 +97,7 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
             trainingLoss(record.sites()),
             held.scores(),
             AnswerShares.uncounted(held).isEmpty() ? held.rightAnswers() : null,
-            noisy(held.privacy()),
+            held.hasMainScores() ? held.pooledMain() : noisy(held.privacy()),
             held.whyNoLoss());
   }
 
@@ -225,7 +225,7 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
               trainingLoss(trained.getOrDefault(site.site(), List.of())),
               site.scores(),
               site.rightAnswers(),
-              Map.of(),
+              site.main(),
               site.reason()));
     }
     return sites;

@@ -8,6 +8,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A loss on held-out examples as a sum, so that the losses of sites add up to the loss on their
@@ -20,6 +21,7 @@ import java.util.List;
  * @param statistics of a job that asks for them; else null
  * @param privacy of a private job, if the site has sent it; else null
  * @param rightAnswers of conversations, if the site has said; else null
+ * @param mainScore by its key, or empty, if the site keeps its answers to itself; else null
  */
 public record HeldOutLoss(
     double lossTotal,
@@ -27,7 +29,8 @@ public record HeldOutLoss(
     AnswerSums answers,
     Statistics statistics,
     Privacy privacy,
-    RightAnswers rightAnswers) {
+    RightAnswers rightAnswers,
+    Map<String, Double> mainScore) {
   /** What the protocol's {@code PrivateReport} says. */
   public record Privacy(
       boolean persons,
@@ -71,7 +74,7 @@ public record HeldOutLoss(
 
   /** A loss alone. */
   public HeldOutLoss(double lossTotal, long exampleCount) {
-    this(lossTotal, exampleCount, AnswerSums.NONE, null, null, null);
+    this(lossTotal, exampleCount, AnswerSums.NONE, null, null, null, null);
   }
 
   /** A site's loss counts up to so many times the median site's. */

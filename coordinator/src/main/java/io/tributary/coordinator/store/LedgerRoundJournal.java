@@ -87,9 +87,9 @@ public final class LedgerRoundJournal implements Consumer<RoundRecord> {
   }
 
   private void write(Attempt attempt, String json) throws IOException {
-    if (stale) {
+    if (stale || !written.add(attempt)) { // the ledger knows which record of an attempt stands
       rewrite();
-    } else if (written.add(attempt)) { // the first record of an attempt stands
+    } else {
       appendLine(json);
     }
   }

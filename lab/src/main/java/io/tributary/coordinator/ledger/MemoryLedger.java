@@ -261,6 +261,12 @@ public final class MemoryLedger implements Ledger {
   }
 
   @Override
+  public synchronized void replaceRecord(String runId, int round, int attempt, String json) {
+    addRecord(runId, round, attempt, json);
+    jobs.get(runId).records.get(round).put(attempt, json);
+  }
+
+  @Override
   public synchronized void keepSubmitter(String runId, String name) {
     OrderRules.live(job(runId), runId);
     jobs.get(runId).submitter = name;

@@ -222,6 +222,11 @@ final class LifeLedger implements Ledger {
   }
 
   @Override
+  public void replaceRecord(String runId, int round, int attempt, String json) {
+    change("replaceRecord", () -> rows.replaceRecord(runId, round, attempt, json));
+  }
+
+  @Override
   public void keepSubmitter(String runId, String name) {
     change("keepSubmitter", () -> rows.keepSubmitter(runId, name));
   }

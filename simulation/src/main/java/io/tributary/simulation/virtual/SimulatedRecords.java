@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -124,7 +125,10 @@ public interface SimulatedRecords extends SimulatedData {
     return TestOverlap.of(Datasets.of(job, test), Datasets.of(job, all()));
   }
 
-  /** Returns each site's records, ascending. A group goes by the class of its first record. */
+  /**
+   * Returns each site's records, ascending. A person goes by the class of the first record that has
+   * one.
+   */
   default SortedMap<SiteName, int[]> shares(
       JobSpec job, Dataset all, Partition partition, int sites) {
     SortedMap<SiteName, int[]> shares = new TreeMap<>();
@@ -134,17 +138,24 @@ public interface SimulatedRecords extends SimulatedData {
       return shares;
     }
     List<int[]> groups = all.groups();
-    int[] firsts = groups.stream().mapToInt(group -> group[0]).toArray();
+    BitSet usable = new BitSet();
+    if (groups.size() < all.count()) {
+      classes(job, all, IntStream.range(0, all.count()))
+          .forEach(each -> each.records().forEach(usable::set));
+    }
+    SortedMap<Integer, int[]> byFirst = new TreeMap<>();
+    for (int[] group : groups) {
+      byFirst.put(IntStream.of(group).filter(usable::get).findFirst().orElse(group[0]), group);
+    }
     List<List<Integer>> classes =
-        classes(job, all, IntStream.of(firsts)).stream().map(LabelClass::records).toList();
+        classes(job, all, byFirst.keySet().stream().mapToInt(first -> first)).stream()
+            .map(LabelClass::records)
+            .toList();
     requireDealable(partition, sites, classes.size(), groups.size());
     for (List<Integer> own : partition.dealRecords(classes, sites, job.seed())) {
       shares.put(
           Partition.siteName(shares.size(), sites),
-          own.stream()
-              .flatMapToInt(first -> IntStream.of(groups.get(Arrays.binarySearch(firsts, first))))
-              .sorted()
-              .toArray());
+          own.stream().flatMapToInt(first -> IntStream.of(byFirst.get(first))).sorted().toArray());
     }
     return shares;
   }

@@ -243,6 +243,9 @@ public record TableRows(Table table, String siteColumn, ProgramFile network, Net
   private NumericSource numbers(JobSpec job) {
     List<String> features = new ArrayList<>(table.names());
     features.remove(siteColumn);
+    if (table.source().person() != null) {
+      features.remove(table.names().get(table.column(table.source().person(), "data.person")));
+    }
     Require.that(
         features.size() >= 2, table.source().path() + " needs columns of numbers and a label");
     String label = label(job);

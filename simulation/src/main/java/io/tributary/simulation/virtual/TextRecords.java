@@ -93,7 +93,7 @@ public record TextRecords(
             .formatted(partition));
     Require.that(
         sites <= groups,
-        "--sites is %d but there are only %d texts: lower --sites or give more by --data"
+        "--sites is %d but there are only %d texts or persons: lower --sites or give more by --data"
             .formatted(sites, groups));
     Require.that(
         classes > 1 || !partition.skewsClasses(),

@@ -8,6 +8,7 @@ import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.HeldOutSplit;
 import io.tributary.training.examples.PackedInts;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -124,14 +125,18 @@ public final class ChatExamples implements RecordExamples {
   }
 
   /** Returns the conversations that {@link #split} trains on. */
-  public IntStream training(double heldOutShare, long seed) {
+  public IntStream training(RecordPersons persons, double heldOutShare, long seed) {
     int[] usable = IntStream.range(0, hashes.length).filter(this::isUsable).toArray();
-    return IntStream.of(split(usable, heldOutShare, seed).training()).map(i -> usable[i]);
+    return IntStream.of(split(usable, persons, heldOutShare, seed).training()).map(i -> usable[i]);
   }
 
-  private HeldOutSplit split(int[] usable, double heldOutShare, long seed) {
+  private HeldOutSplit split(int[] usable, RecordPersons persons, double heldOutShare, long seed) {
     return new HeldOutSplit(
-        usable.length, i -> IntStream.of(hashes[usable[i]]), heldOutShare, seed);
+        usable.length,
+        i -> IntStream.of(hashes[usable[i]]),
+        persons.select(IntStream.of(usable)),
+        heldOutShare,
+        seed);
   }
 
   /**
@@ -139,7 +144,7 @@ public final class ChatExamples implements RecordExamples {
    *
    * @throws IllegalArgumentException if there are fewer than two
    */
-  public ExampleSource split(double heldOutShare, long seed) {
+  public ExampleSource split(RecordPersons persons, double heldOutShare, long seed) {
     int[] usable = IntStream.range(0, hashes.length).filter(this::isUsable).toArray();
     if (usable.length < 2) {
       throw new IllegalArgumentException(
@@ -149,7 +154,7 @@ public final class ChatExamples implements RecordExamples {
                   hashes.length,
                   leftOut.isEmpty() ? "" : " (" + String.join("; ", leftOut.keySet()) + ")"));
     }
-    HeldOutSplit split = split(usable, heldOutShare, seed);
+    HeldOutSplit split = split(usable, persons, heldOutShare, seed);
     Examples.Filler filler =
         (i, batch, sequence) -> example(usable[i]).fill(batch, sequence, contextLength);
     return new ExampleSource.Of(

@@ -5,10 +5,14 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Draws the validation set among whole texts, each by its own content: equal texts are on one side,
- * and new texts move no others.
+ * Draws the validation set among whole texts, each by its person or else by its own content: a
+ * person's texts are on one side, so are equal texts of nobody, and new texts move no others.
  */
 public final class HeldOutSplit {
+  /** Why the records of a single person cannot be split. */
+  public static final String ONE_PERSON =
+      "all usable records of this site are of one person, but it needs 2 persons at least: one to train on and one for validation";
+
   private static final long SPLIT_STREAM = CounterRandom.streamOf("held-out texts");
   private static final long FNV_OFFSET = 0xCBF29CE484222325L;
   private static final long FNV_PRIME = 0x100000001B3L;
@@ -22,32 +26,55 @@ public final class HeldOutSplit {
    * all out.
    *
    * @param content the tokens or characters of a text
+   * @throws IllegalArgumentException if both sides are needed, and all texts are of one person
    */
-  public HeldOutSplit(int count, IntFunction<IntStream> content, double heldOutShare, long seed) {
+  public HeldOutSplit(
+      int count,
+      IntFunction<IntStream> content,
+      RecordPersons persons,
+      double heldOutShare,
+      long seed) {
     double[] draws = new double[count];
     boolean[] held = new boolean[count];
     int lowest = 0;
     int highest = 0;
     int heldCount = 0;
     for (int i = 0; i < draws.length; i++) {
-      draws[i] = draw(content.apply(i), seed);
+      long person = persons.get(i);
+      draws[i] = draw(person == RecordPersons.NOBODY ? hash(content.apply(i)) : person, seed);
       held[i] = draws[i] < heldOutShare;
       heldCount += held[i] ? 1 : 0;
       lowest = draws[i] < draws[lowest] ? i : lowest;
       highest = draws[i] >= draws[highest] ? i : highest; // another one, if all are equal
     }
     if (heldCount == 0) {
-      held[lowest] = true;
+      move(lowest, persons, held);
     } else if (heldCount == held.length && heldOutShare < 1) {
-      held[highest] = false;
+      move(highest, persons, held);
     }
     this.heldOut = IntStream.range(0, held.length).filter(i -> held[i]).toArray();
     this.training = IntStream.range(0, held.length).filter(i -> !held[i]).toArray();
   }
 
+  /** Moves a text, with all others of its person, to the side that is empty. */
+  private static void move(int text, RecordPersons persons, boolean[] held) {
+    long person = persons.get(text);
+    int[] own =
+        person == RecordPersons.NOBODY
+            ? new int[] {text}
+            : IntStream.range(0, held.length).filter(i -> persons.get(i) == person).toArray();
+    if (person != RecordPersons.NOBODY && own.length == held.length) {
+      throw new IllegalArgumentException(ONE_PERSON);
+    }
+    IntStream.of(own).forEach(i -> held[i] = !held[i]);
+  }
+
+  private static long hash(IntStream content) {
+    return content.asLongStream().reduce(FNV_OFFSET, (sum, next) -> (sum ^ next) * FNV_PRIME);
+  }
+
   /** Uniform in [0, 1). */
-  private static double draw(IntStream content, long seed) {
-    long hash = content.asLongStream().reduce(FNV_OFFSET, (sum, next) -> (sum ^ next) * FNV_PRIME);
+  private static double draw(long hash, long seed) {
     return new CounterRandom(CounterRandom.deriveSeed(seed, hash), SPLIT_STREAM).nextDouble();
   }
 

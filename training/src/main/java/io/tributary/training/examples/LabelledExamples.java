@@ -8,9 +8,9 @@ import java.util.stream.LongStream;
  * Classification: each text is an example, whole or cut off at T tokens, with the tokenizer's
  * prefix and suffix around it; positions behind it are absent. What is held out are whole examples.
  *
- * <p>Whether a text is held out follows from what a model reads of it and the job's seed alone, not
- * from its place or from other texts: a site may get new texts between rounds, and none that was
- * trained on may then be held out. Texts that read alike are all on one side.
+ * <p>Whether a text is held out follows from its person, or else what a model reads of it, and the
+ * job's seed alone, not from its place or from other texts: a site may get new texts between
+ * rounds, and none that was trained on may then be held out.
  */
 public final class LabelledExamples implements SplitExamples {
   private final LabelledTexts texts;
@@ -29,15 +29,16 @@ public final class LabelledExamples implements SplitExamples {
    */
   public LabelledExamples(
       LabelledTexts texts, TokenMarks marks, int contextLength, double heldOutShare, long seed) {
-    this(texts, marks, contextLength, false, heldOutShare, seed);
+    this(texts, marks, contextLength, false, RecordPersons.NONE, heldOutShare, seed);
   }
 
-  /** The same for a model that may read texts whole. */
+  /** The same for a model that may read texts whole, with each person on one side. */
   public LabelledExamples(
       LabelledTexts texts,
       TokenMarks marks,
       int contextLength,
       boolean whole,
+      RecordPersons persons,
       double heldOutShare,
       long seed) {
     if (texts.count() < 2) {
@@ -53,7 +54,8 @@ public final class LabelledExamples implements SplitExamples {
     this.marks = marks;
     this.contextLength = contextLength;
     HeldOutSplit split =
-        new HeldOutSplit(texts.count(), i -> read(texts.get(i), whole), heldOutShare, seed);
+        new HeldOutSplit(
+            texts.count(), i -> read(texts.get(i), whole), persons, heldOutShare, seed);
     this.heldOut = split.heldOut();
     this.training = split.training();
   }
@@ -95,7 +97,8 @@ public final class LabelledExamples implements SplitExamples {
   @Override
   public long heldOutWithin(long start, long end) {
     long tokens = 0;
-    for (int i = firstHeldOutFrom(start); i < heldOut.length; i++) {
+    int first = WindowExamples.firstAbove(start, heldOut.length, i -> texts.get(heldOut[i]).end());
+    for (int i = first; i < heldOut.length; i++) {
       LabelledTexts.Labelled text = texts.get(heldOut[i]);
       if (text.start() >= end) {
         break;
@@ -103,21 +106,6 @@ public final class LabelledExamples implements SplitExamples {
       tokens += Math.min(end, text.end()) - Math.max(start, text.start());
     }
     return tokens;
-  }
-
-  /** The first of the held-out texts that ends after a place: texts stand in order. */
-  private int firstHeldOutFrom(long place) {
-    int low = 0;
-    int high = heldOut.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (texts.get(heldOut[middle]).end() > place) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
   }
 
   private void fill(int text, TokenBatch batch, int sequence) {

@@ -6,6 +6,7 @@ import io.tributary.training.engine.TokenBatch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -15,12 +16,12 @@ import java.util.random.RandomGenerator;
  * <p>Held-out tokens form several contiguous blocks, one at a seeded place in each of as many equal
  * segments of the text, so that they resemble the whole of it. No training window touches a
  * held-out token and no held-out window leaves its block. The split depends on (length, share,
- * stride, seed) alone.
+ * stride, seed) alone, unless whole texts are {@linkplain #holdOut held out} instead.
  *
  * <p>Windows begin a stride apart. Those of a causal model are one token longer than a stride: what
  * one window predicts last is what the next one reads first.
  */
-abstract class WindowExamples implements SplitExamples {
+public abstract class WindowExamples implements SplitExamples {
   /** A text shorter than this is trained on whole. */
   static final int MIN_TO_HOLD_OUT = 20;
 
@@ -46,7 +47,7 @@ abstract class WindowExamples implements SplitExamples {
   private final TextTokens text;
   private final int stride;
   private final int lookahead;
-  private final List<Region> heldOut;
+  private List<Region> heldOut = List.of();
   private final List<Region> training = new ArrayList<>();
   private final long splitSeed;
   private long heldOutTargets = -1; // until they are counted
@@ -85,13 +86,36 @@ abstract class WindowExamples implements SplitExamples {
     this.stride = stride;
     this.lookahead = lookahead;
     this.splitSeed = CounterRandom.deriveSeed(seed, HELD_OUT_STREAM);
-    this.heldOut = placeBlocks(length, stride, heldOutShare, seed);
+    split(placeBlocks(length, stride, heldOutShare, seed));
+  }
+
+  /**
+   * Holds out these texts and nothing else. Call it before any example is read.
+   *
+   * @param texts ascending
+   * @param starts the first token of each text, and after the last text the number of tokens
+   */
+  public final void holdOut(int[] texts, IntToLongFunction starts) {
+    List<Region> blocks = new ArrayList<>();
+    for (int each : texts) {
+      long start = starts.applyAsLong(each);
+      if (!blocks.isEmpty() && blocks.getLast().end() == start) {
+        start = blocks.removeLast().start();
+      }
+      blocks.add(new Region(start, starts.applyAsLong(each + 1)));
+    }
+    split(blocks);
+  }
+
+  private void split(List<Region> blocks) {
+    heldOut = blocks;
+    training.clear();
     long start = 0;
     for (Region block : heldOut) {
       train(start, block.start());
       start = block.end();
     }
-    train(start, length);
+    train(start, text.size());
   }
 
   private void train(long start, long end) {
@@ -162,10 +186,13 @@ abstract class WindowExamples implements SplitExamples {
 
   @Override
   public final long heldOutWithin(long start, long end) {
-    return heldOut.stream()
-        .mapToLong(
-            block -> Math.max(0, Math.min(end, block.end()) - Math.max(start, block.start())))
-        .sum();
+    long tokens = 0;
+    for (int i = firstAbove(start, heldOut.size(), block -> heldOut.get(block).end());
+        i < heldOut.size() && heldOut.get(i).start() < end;
+        i++) {
+      tokens += Math.min(end, heldOut.get(i).end()) - Math.max(start, heldOut.get(i).start());
+    }
+    return tokens;
   }
 
   /** Windows that cover each held-out block, in order; a single token at its end is left out. */
@@ -183,16 +210,31 @@ abstract class WindowExamples implements SplitExamples {
   }
 
   private static List<Window> joined(List<List<Window>> parts) {
+    int[] firsts = new int[parts.size() + 1];
+    for (int part = 0; part < parts.size(); part++) {
+      firsts[part + 1] = Math.addExact(firsts[part], parts.get(part).size());
+    }
     return Views.list(
-        parts.stream().mapToInt(List::size).reduce(0, Math::addExact),
+        firsts[parts.size()],
         index -> {
-          int part = 0;
-          int rest = index;
-          while (rest >= parts.get(part).size()) {
-            rest -= parts.get(part++).size();
-          }
-          return parts.get(part).get(rest);
+          int part = firstAbove(index, parts.size(), each -> firsts[each + 1]);
+          return parts.get(part).get(index - firsts[part]);
         });
+  }
+
+  /** Returns the place of the first of so many ascending values that exceeds a bound. */
+  static int firstAbove(long bound, int count, IntToLongFunction values) {
+    int low = 0;
+    int high = count;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (values.applyAsLong(middle) > bound) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
   }
 
   private static long below(long bound, RandomGenerator random) {

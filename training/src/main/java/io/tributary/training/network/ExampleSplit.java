@@ -1,13 +1,15 @@
 package io.tributary.training.network;
 
 import io.tributary.common.random.CounterRandom;
+import io.tributary.training.examples.RecordPersons;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * Which examples are trained on and which are held out: by each one's content and the job's seed
- * alone, so that the split is the same in every round, after every restart and in any order of the
- * data, an example stays on its side when others join it, and no copy of it stands on the other.
+ * Which examples are trained on and which are held out: by each one's person or else its content,
+ * and the job's seed alone, so that the split is the same in every round, after every restart and
+ * in any order of the data, an example stays on its side when others join it, and no copy of it
+ * stands on the other.
  *
  * @param training indices, ascending
  * @param heldOut indices, ascending
@@ -24,9 +26,16 @@ public record ExampleSplit(int[] training, int[] heldOut) {
    * @throws IllegalArgumentException if one side is empty
    */
   public static ExampleSplit of(NetworkExamples examples, double heldOutShare, long seed) {
+    return of(examples, RecordPersons.NONE, heldOutShare, seed);
+  }
+
+  /** The same with each person on one side. */
+  public static ExampleSplit of(
+      NetworkExamples examples, RecordPersons persons, double heldOutShare, long seed) {
     boolean[] held = new boolean[examples.count()];
     for (int i = 0; i < held.length; i++) {
-      long stream = CounterRandom.deriveSeed(STREAM, examples.contentHash(i));
+      long name = persons.get(i) == 0 ? examples.contentHash(i) : persons.get(i);
+      long stream = CounterRandom.deriveSeed(STREAM, name);
       held[i] = new CounterRandom(seed, stream).nextDouble() < heldOutShare;
     }
     int[] all = IntStream.range(0, held.length).toArray();

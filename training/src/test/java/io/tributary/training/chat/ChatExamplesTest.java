@@ -12,6 +12,7 @@ import io.tributary.training.chat.Message.Role;
 import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.EncodedRecords;
 import io.tributary.training.examples.ExampleSource;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
 import io.tributary.training.tokens.TokenizerFile;
@@ -114,7 +115,7 @@ class ChatExamplesTest {
         .containsExactly(false, true, true, false);
     assertThat(examples.all()).extracting(ChatExample::targetCount).containsExactly(3, 3, 0, 0);
     assertThat(examples.leftOut().values()).containsExactly(1, 1);
-    ExampleSource split = examples.split(0.1, 1);
+    ExampleSource split = examples.split(RecordPersons.NONE, 0.1, 1);
     assertThat(split.trainingCount() + split.heldOut().count()).isEqualTo(2);
     List<Integer> filled = new ArrayList<>();
     IntStream.range(0, 5)

@@ -3,6 +3,7 @@ package io.tributary.client.data.images;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.examples.HeldOutSplit;
+import io.tributary.training.examples.RecordPersons;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -106,6 +107,7 @@ public final class ImageGroups {
         new HeldOutSplit(
             groups.size(),
             at -> halves(group(groups.get(at)[0])),
+            RecordPersons.NONE,
             job.data().heldOutShare(),
             job.seed());
     BitSet held = new BitSet();

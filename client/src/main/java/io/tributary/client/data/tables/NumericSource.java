@@ -10,8 +10,8 @@ import java.util.List;
  *
  * @param path of the file
  * @param label the column with the answer; default: the last one
- * @param features the columns with the numbers, in the network's order; default: all others, in the
- *     file's order
+ * @param features the columns with the numbers, in the network's order; default: all others but
+ *     that of the site's {@code data.person}, in the file's order
  */
 public record NumericSource(String path, String label, List<String> features) {
   private static final int MAX_FEATURES = 10_000;

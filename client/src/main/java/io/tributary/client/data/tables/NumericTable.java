@@ -12,6 +12,7 @@ import io.tributary.client.data.files.MemoryBounds;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.Feature;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.network.NumericExamples;
 import java.util.Arrays;
 import java.util.List;
@@ -19,7 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +37,12 @@ public final class NumericTable {
   private final List<String> labels;
 
   private final double[] targets; // the labels as numbers, or NaN
+  private final long[] persons; // null without a column of them
+  private final RecordPersons byPerson;
 
-  private NumericTable(float[][] features, List<String> labels, double[] targets) {
+  private NumericTable(float[][] features, List<String> labels, double[] targets, long[] persons) {
+    this.persons = persons;
+    this.byPerson = persons == null ? RecordPersons.NONE : RecordPersons.of(LongStream.of(persons));
     this.targets = targets;
     this.features = features;
     this.labels = labels;
@@ -47,7 +54,14 @@ public final class NumericTable {
    * @throws UserErrorException naming the file, the line, and what to do
    */
   public static NumericTable read(NumericSource source) {
-    Table table = Table.read(fileOf(source), DataLimits.standard());
+    return read(source, null);
+  }
+
+  /**
+   * The same at a site that has this {@code data.person}, or null. The file may lack the column.
+   */
+  public static NumericTable read(NumericSource source, String person) {
+    Table table = readTable(source, person, file -> Table.read(file, DataLimits.standard()));
     // These rows serve private jobs too, in which no row may change how another is read.
     Vocabulary read =
         Vocabulary.ofNames(Objects.requireNonNullElse(source.features(), table.names()));
@@ -72,24 +86,37 @@ public final class NumericTable {
             ranges.put(column.name(), column.numbers().getMax() - column.numbers().getMin()));
     ranges.remove(
         Objects.requireNonNullElse(source.label(), table.names().get(table.names().size() - 1)));
+    ranges.keySet().removeIf(name -> name.equals(person));
     ranges.keySet().retainAll(Objects.requireNonNullElse(source.features(), table.names()));
     Feature.unscaled(ranges).ifPresent(warning -> LOG.warn("{}: {}", source.path(), warning));
     return of(table, IntStream.range(0, table.rows()).toArray(), source);
   }
 
-  private static DataSource fileOf(NumericSource source) {
-    return Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV);
+  private static Table readTable(
+      NumericSource source, String person, Function<DataSource, Table> reader) {
+    DataSource file = Kinds.with(DataSource.of(source.path()), "format", DataFormat.CSV);
+    Table table = reader.apply(file);
+    return person == null || table.indexOf(person) < 0
+        ? table
+        : reader.apply(Kinds.with(file, "person", person));
   }
 
   /** Reads the file for a private job, in which a damaged row stays as one without a label. */
   public static NumericTable readWithBlanks(NumericSource source) {
+    return readWithBlanks(source, null);
+  }
+
+  /** The same at a site that has this {@code data.person}, or null. */
+  public static NumericTable readWithBlanks(NumericSource source, String person) {
     try {
-      return read(source);
+      return read(source, person);
     } catch (UserErrorException error) {
       return DamagedRecords.readAgain(
           error,
           damaged -> {
-            Table table = Table.withBlanks(fileOf(source), DataLimits.standard(), damaged);
+            Table table =
+                readTable(
+                    source, person, file -> Table.withBlanks(file, DataLimits.standard(), damaged));
             return of(table, IntStream.range(0, table.rows()).toArray(), source, damaged);
           });
     }
@@ -111,9 +138,10 @@ public final class NumericTable {
       throw DataErrors.failed(source.path() + " has 1 columns but needs numbers and a label", null);
     }
     int label = source.label() == null ? width - 1 : table.column(source.label(), "data.label");
+    int person = table.source().person() == null ? -1 : table.indexOf(table.source().person());
     int[] columns =
         source.features() == null
-            ? IntStream.range(0, width).filter(i -> i != label).toArray()
+            ? IntStream.range(0, width).filter(i -> i != label && i != person).toArray()
             : source.features().stream()
                 .mapToInt(name -> table.column(name, "data.features"))
                 .toArray();
@@ -159,7 +187,11 @@ public final class NumericTable {
       }
     }
     damaged.requireMostSound(rows.length);
-    return new NumericTable(features, List.of(labels), targets);
+    return new NumericTable(
+        features,
+        List.of(labels),
+        targets,
+        person < 0 ? null : IntStream.of(rows).mapToLong(table::person).toArray());
   }
 
   /** How many rows there are. */
@@ -177,8 +209,16 @@ public final class NumericTable {
     return new NumericExamples(features, classes == null ? numbers() : oneHot(classes));
   }
 
-  /** Each row is a record. */
+  /** Says whose each row is. */
+  public RecordPersons persons() {
+    return byPerson;
+  }
+
+  /** Each person is a record, or without their column each row. */
   public Records records() {
+    if (persons != null) {
+      return new Records(persons, true);
+    }
     return new Records(
         IntStream.range(0, count())
             .mapToLong(row -> Records.name(Arrays.toString(features[row]) + labels.get(row)))

@@ -6,6 +6,8 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.training.examples.HeldOutSplit;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,7 +25,8 @@ import java.util.stream.IntStream;
  *
  * <p>Whether a row is held out follows from its values and the job's seed, not from its place: it
  * stays on its side when rows are added or sorted, and when a simulation gives it to another site.
- * With {@code data.stratified} it follows from the other rows of its class too.
+ * With {@code data.stratified} it follows from the other rows of its class too. A person with
+ * several rows is held out as a whole.
  */
 public final class TableExamples {
   /** An update of fewer rows would say much of each, and teach nothing. */
@@ -95,7 +98,9 @@ public final class TableExamples {
     if (strata.isEmpty() || held.cardinality() < lowest.size()) {
       lowest.values().forEach(held::set); // the report on a single row would be that row's label
     }
-    if (job.data().patientIds() != null && stated.image() == null && !held.isEmpty()) {
+    boolean byPerson =
+        job.data().patientIds() != null || persons(table, IntStream.of(usable), job).repeat();
+    if (byPerson && stated.image() == null && !held.isEmpty()) {
       held.clear();
       held.or(
           PatientIds.heldOut(
@@ -114,6 +119,8 @@ public final class TableExamples {
       objection =
           "this site has fewer than %s usable rows: it needs more, or the job must fill gaps instead of leaving their rows out"
               .formatted(LEAST_ROWS);
+    } else if (byPerson && training.length == 0 && job.rounds() > 0) {
+      objection = HeldOutSplit.ONE_PERSON;
     } else if (!oneClass
         && stated.label().classes() != null
         && labels.getMin() == labels.getMax()) {
@@ -123,6 +130,15 @@ public final class TableExamples {
     } else {
       objection = null;
     }
+  }
+
+  /**
+   * Says whose these rows are: by {@code data.person}, or by their ids if the job asks for that.
+   */
+  public static RecordPersons persons(Table table, IntStream rows, JobSpec job) {
+    return table.source().person() == null && job.data().patientIds() == null
+        ? RecordPersons.NONE
+        : RecordPersons.of(rows.mapToLong(table::patient));
   }
 
   /** A model with the mean and deviation of these rows, wherever it says {@code scale: site}. */

@@ -20,7 +20,7 @@ final class AnnotatedTextData extends TextData {
 
   @Override
   ExampleSource drawSplit() {
-    return byRecord().examples(job);
+    return byRecord().examples(job, recordPersons());
   }
 
   @Override

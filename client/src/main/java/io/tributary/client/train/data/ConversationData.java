@@ -36,7 +36,9 @@ final class ConversationData extends TextData {
 
   @Override
   ExampleSource drawSplit() {
-    return conversations.examples(job).split(job.data().heldOutShare(), job.seed());
+    return conversations
+        .examples(job)
+        .split(recordPersons(), job.data().heldOutShare(), job.seed());
   }
 
   @Override
@@ -46,7 +48,7 @@ final class ConversationData extends TextData {
     TokenBatch one = TokenBatch.of(model, 1);
     RandomGenerator unused = new SplittableRandom(0);
     examples
-        .training(job.data().heldOutShare(), job.seed())
+        .training(recordPersons(), job.data().heldOutShare(), job.seed())
         .forEach(row ->
             examples.fill(
                 row, true, unused, one, () -> action.accept(one, persons.applyAsLong(row))));

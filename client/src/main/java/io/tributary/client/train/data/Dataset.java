@@ -16,6 +16,7 @@ import io.tributary.common.runtime.Derived;
 import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.examples.RecordPersons;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -97,9 +98,14 @@ public abstract class Dataset {
   /** Returns the data of a site that has only these records, which ascend. */
   public abstract SiteData select(int[] records);
 
-  /** Returns the records that a partition keeps together, ordered by the first of each group. */
+  /** Returns the records of each person, ordered by the first of each. Others stand alone. */
   public List<int[]> groups() {
-    return ScoringSet.singly(IntStream.range(0, count()));
+    return recordPersons().groups(count());
+  }
+
+  /** Returns whose each record is. Images have groups of their own. */
+  RecordPersons recordPersons() {
+    return RecordPersons.NONE;
   }
 
   /**

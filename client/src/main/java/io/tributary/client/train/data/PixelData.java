@@ -26,7 +26,9 @@ final class PixelData extends RowData {
 
   @Override
   public List<int[]> groups() {
-    return job.data().patientIds() == null ? super.groups() : patients().all();
+    return job.data().patientIds() == null && data.persons().findAny().isEmpty()
+        ? super.groups()
+        : patients().all();
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.tributary.client.data.texts.EqualTexts;
 import io.tributary.client.data.texts.LabelColumns;
 import io.tributary.client.data.texts.Markups;
 import io.tributary.client.data.texts.TextLengths;
+import io.tributary.client.data.texts.TextRange;
 import io.tributary.client.data.texts.TokenRow;
 import io.tributary.client.data.texts.TokenizedTexts;
 import io.tributary.client.train.Outlook;
@@ -21,21 +22,27 @@ import io.tributary.common.stated.PyTorchDescription;
 import io.tributary.common.stated.TextWindows;
 import io.tributary.common.usage.Require;
 import io.tributary.training.engine.TokenBatch;
+import io.tributary.training.examples.HeldOutSplit;
 import io.tributary.training.examples.InfillingExamples;
 import io.tributary.training.examples.LabelledExamples;
 import io.tributary.training.examples.LabelledTexts;
 import io.tributary.training.examples.MaskedExamples;
 import io.tributary.training.examples.NextTokenExamples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.examples.SingleTexts;
 import io.tributary.training.examples.SplitExamples;
 import io.tributary.training.examples.TextTokens;
+import io.tributary.training.examples.WindowExamples;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,15 +131,35 @@ final class PlainTextData extends TextData {
     double heldOut = rules.heldOutShare();
     long seed = job.seed();
     return switch (job.objective()) {
-      case LANGUAGE_MODEL -> new NextTokenExamples(tokens, length, heldOut, seed);
+      case LANGUAGE_MODEL -> byPerson(new NextTokenExamples(tokens, length, heldOut, seed));
       case MASKED_LANGUAGE_MODEL ->
-          new MaskedExamples(tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
+          byPerson(
+              new MaskedExamples(
+                  tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed));
       case INFILLING ->
-          new InfillingExamples(tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed);
+          byPerson(
+              new InfillingExamples(
+                  tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed));
       case CLASSIFICATION -> labelled(texts);
       case CUSTOM, REGRESSION, STATISTICS, ANALYSIS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
           throw new IllegalStateException("no objective of plain texts: " + job.objective());
     };
+  }
+
+  /** Holds out all texts of some persons, in place of stretches of the running text. */
+  private SplitExamples byPerson(WindowExamples windows) {
+    RecordPersons persons = recordPersons();
+    if (persons.repeat()) {
+      TokenRow tokens = (TokenRow) tokenized().tokens();
+      List<TextRange> texts = tokens.texts();
+      IntFunction<IntStream> content =
+          i -> LongStream.range(texts.get(i).start(), texts.get(i).end()).mapToInt(tokens::token);
+      windows.holdOut(
+          new HeldOutSplit(count(), content, persons, job.data().heldOutShare(), job.seed())
+              .heldOut(),
+          text -> text < texts.size() ? texts.get(text).start() : tokens.size());
+    }
+    return windows;
   }
 
   /** If a site has all its text in one file, each window counts as a record. */
@@ -182,12 +209,15 @@ final class PlainTextData extends TextData {
           "this site's data has " + Markup.NO_CLASSES + LabelColumns.ONE_CLASS);
     }
     LabelledTexts labelled = texts.labelled(classes);
+    List<TextRange> all = ((TokenRow) texts.tokens()).texts();
     // Texts of one class only are welcome: skewed labels are what federations have.
     return new LabelledExamples(
         labelled,
         texts.marks(),
         model.contextLength(),
         TextWindows.arePooled(model),
+        recordPersons()
+            .select(IntStream.range(0, count()).filter(i -> all.get(i).start() < all.get(i).end())),
         job.data().heldOutShare(),
         job.seed());
   }

@@ -18,6 +18,7 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.usage.Require;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.table.ScaledRows;
 import io.tributary.training.table.TableEngine;
 import java.util.ArrayList;
@@ -83,6 +84,11 @@ public class RowData extends Dataset {
   @Override
   public SiteData select(int[] records) {
     return new SiteTable(table(), IntStream.of(records).map(this::row).toArray());
+  }
+
+  @Override
+  RecordPersons recordPersons() {
+    return TableExamples.persons(table(), site.rows(), job);
   }
 
   /** Rows that the job cannot use are in no class. */

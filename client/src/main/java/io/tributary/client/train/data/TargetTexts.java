@@ -20,6 +20,7 @@ import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.HeldOutSplit;
 import io.tributary.training.examples.PackedInts;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.examples.TaggedText;
 import io.tributary.training.examples.TextInput;
 import io.tributary.training.examples.TextWords;
@@ -176,12 +177,16 @@ public final class TargetTexts implements RecordExamples {
   }
 
   /** Splits the texts that fit. All windows of a text are on one side. */
-  public ExampleSource examples(JobSpec job) {
+  public ExampleSource examples(JobSpec job, RecordPersons persons) {
     int[] all = IntStream.range(0, windows.length).filter(this::isUsable).toArray();
     Checks.atLeast("the number of labelled texts", all.length, 2);
     HeldOutSplit split =
         new HeldOutSplit(
-            all.length, i -> text(all[i]).tokens(), job.data().heldOutShare(), job.seed());
+            all.length,
+            i -> text(all[i]).tokens(),
+            persons.select(IntStream.of(all)),
+            job.data().heldOutShare(),
+            job.seed());
     return new ExampleSource.Of(
         job.model().textConfig().contextLength(),
         windows(all, split.training(), true),

@@ -20,6 +20,7 @@ import io.tributary.common.runtime.Derived;
 import io.tributary.common.usage.Require;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.pretrained.BaseTokenizers;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,14 @@ abstract class TextData extends SequenceData {
   final IntToLongFunction personOfText() {
     long[] persons = site.texts().store().persons();
     return text -> persons == null || persons[text] == 0 ? text : persons[text];
+  }
+
+  @Override
+  final RecordPersons recordPersons() {
+    long[] persons = site.texts().store().persons();
+    return persons == null
+        ? RecordPersons.NONE
+        : RecordPersons.of(LongStream.of(persons).limit(count()));
   }
 
   @Override
