@@ -10,6 +10,7 @@ import inspect
 import json
 import math
 import numbers
+import os
 import re
 import tempfile
 import time
@@ -38,6 +39,8 @@ def log_to_mlflow(result: _core.Run | Sweep, experiment: str | None = None, name
         state = _core._state(getattr(result, "summary", {}))
         if state not in ("completed", "stopped") or not result.rounds:
             raise _core.Error(f"the job is {state}, and has no finished model: log what federation.follow returns")
+    # MLflow reads this at its import, and again before each report to its makers.
+    os.environ.setdefault("MLFLOW_DISABLE_TELEMETRY", "true")
     try:
         mlflow = importlib.import_module("mlflow")
     except ImportError:

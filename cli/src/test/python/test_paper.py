@@ -276,6 +276,15 @@ class Parts(Case):
 
         self.assertEqual(_core._Model(Released(), 0).scores({}, None, dict), {"loss": 1})
 
+    def test_mlflow_is_imported_with_its_usage_reports_off(self) -> None:
+        def imported(name: str) -> None:
+            self.assertEqual(os.environ["MLFLOW_DISABLE_TELEMETRY"], "true")
+            raise ImportError(name)
+
+        run = tributary.Run([{"round": 0, "outcome": "initial", "sites": []}], {}, "digest", None)
+        with mock.patch.dict(os.environ, clear=True), mock.patch("importlib.import_module", imported):
+            self.assertRaisesRegex(tributary.Error, "needs MLflow", tributary.log_to_mlflow, run)
+
     def test_mlflow_loads_a_pytorch_model_back(self) -> None:
         import torch
 

@@ -44,7 +44,10 @@ class DeployedFolderTest extends ExampleFederation {
     assertThat(AskedModel.at(folder).history())
         .isEqualTo(original.history().map(ModelHistory::withoutSiteNames));
     boolean hasBase = original.description().config().base() != null;
-    assertThat(Files.getPosixFilePermissions(folder)).contains(PosixFilePermission.OTHERS_EXECUTE);
+    Path usual = Files.createDirectory(folder.resolveSibling(folder.getFileName() + "-usual"));
+    assertThat(Files.getPosixFilePermissions(folder))
+        .isEqualTo(Files.getPosixFilePermissions(usual));
+    var byUmask = Files.getPosixFilePermissions(Files.createFile(usual.resolve("file")));
     try (Stream<Path> files = Files.list(folder)) {
       assertThat(files)
           .hasSize(hasBase ? 4 : 3)
@@ -53,8 +56,7 @@ class DeployedFolderTest extends ExampleFederation {
                 .matches("(model|tributary_history).json|[0-9a-f]{64}.(f32|base)");
             assertThat(Files.isSymbolicLink(file)).isFalse();
             assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(1);
-            assertThat(Files.getPosixFilePermissions(file))
-                .contains(PosixFilePermission.OTHERS_READ);
+            assertThat(Files.getPosixFilePermissions(file)).isEqualTo(byUmask);
           });
     }
     return said;
@@ -88,13 +90,36 @@ class DeployedFolderTest extends ExampleFederation {
 
   @Test
   @Tag("slow")
-  void treesAnswerAsTheirOriginalAndTellOfTheNamesInThem() throws IOException {
+  void treesAnswerAsTheirOriginalAndTellOfTheNamesInThem() throws Exception {
     DataKind.ROWS.write(new Workspace(directory), "all", 0, 300, 0);
     Files.writeString(
         directory.resolve("job.yaml"),
         "{name: a, analysis: {method: trees, outcome: {name: label, values: [a, b, c]}, covariates: [x], trees: {count: 2}}, round: {cohort: 1}}");
     run(0, "simulate --job ~job.yaml --data ~all.csv --sites 1 --out ~run");
     assertThat(deploy("run", "~all.csv")).contains("names of its sites");
+
+    Process export =
+        new ProcessBuilder(
+                "sh",
+                "-c",
+                "umask 077; exec \"$@\" model export --format tributary --model run --out closed",
+                "sh",
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName())
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String said = export.inputReader().readAllAsString();
+    assertThat(export.waitFor()).as(said).isZero();
+    try (Stream<Path> files = Files.walk(directory.resolve("closed"))) {
+      assertThat(files)
+          .as("they follow the umask")
+          .allSatisfy(file ->
+              assertThat(Files.getPosixFilePermissions(file))
+                  .doesNotContain(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ));
+    }
   }
 
   @Test

@@ -18,11 +18,10 @@ import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A model directory with all that a predictor reads, and nothing else. Every user may read it. */
+/** A model directory with all that a predictor reads, and nothing else. */
 @NullMarked
 final class DeployedFolder {
   private final AskedModel model;
@@ -56,12 +55,7 @@ final class DeployedFolder {
 
   /** Writes it whole or not at all. */
   ModelDirectory write(Path out, boolean nameSites) throws IOException {
-    NewTarget.directory(
-        out,
-        unfinished -> {
-          fill(new ModelDirectory(unfinished), nameSites);
-          letAllRead(unfinished);
-        });
+    NewTarget.directory(out, unfinished -> fill(new ModelDirectory(unfinished), nameSites));
     return new ModelDirectory(out);
   }
 
@@ -91,13 +85,5 @@ final class DeployedFolder {
     folder.describe(
         ModelDescription.of(from.run(), from.round(), digest, from.config())
             .naming(from.classes()));
-  }
-
-  /** These calls fail only on a file system that has no such permissions. */
-  private static void letAllRead(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      files.forEach(file -> file.toFile().setReadable(true, false));
-    }
-    folder.toFile().setExecutable(true, false);
   }
 }

@@ -110,7 +110,12 @@ public interface ClientStorage {
     return Optional.empty();
   }
 
-  /** A job has ended without a model. */
+  /** Whether a file can be written now, and so many bytes are free. */
+  default boolean hasRoom(long bytes) {
+    return true;
+  }
+
+  /** A job has been deleted, so its state goes too. */
   default void forget(String run) throws IOException {}
 
   /** Keeps a verified receipt. */

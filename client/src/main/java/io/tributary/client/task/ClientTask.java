@@ -83,6 +83,9 @@ final class ClientTask {
 
   State state = new State.Offered();
 
+  /** About what it writes to the disk: a missing base model, its model and its update. */
+  long diskBytes;
+
   /**
    * With it the site has declined its whole job. If it is offered again, the site has changed its
    * mind.

@@ -118,6 +118,7 @@ public final class ClientTasks {
   private final UpdateReceipts receipts;
   private final Reservations reservations;
   private final WaitingChecks checks;
+  private final DiskWatch disk;
   private String refusalByBudget;
 
   /** A task that has ended, for the site's page. */
@@ -168,6 +169,7 @@ public final class ClientTasks {
         new WaitingChecks(admission, consent, ports.clock(), answer -> connection.send(answer));
     this.agentThread = agentThread;
     this.crash = crash;
+    this.disk = new DiskWatch(storage, ports.clock());
     this.held = new HeldTasks(storage, ports.clock());
     this.offers = new TaskOffers(admission, consent, meter, masks, storage.isSimulated());
     this.downloads = new ModelDownloads(storage, ports.clock());
@@ -288,6 +290,13 @@ public final class ClientTasks {
       reservations.freeBudget(log.getRunId());
       training.deleteResults(log.getRunId());
     }
+    if (log.getDeleted()) {
+      try {
+        storage.forget(log.getRunId());
+      } catch (IOException e) {
+        LOG.warn("run={} its state is not deleted: {}", log.getRunId(), e.toString());
+      }
+    }
   }
 
   /** Acts on data that has been read or mended meanwhile. Cheap while nothing waits for that. */
@@ -302,6 +311,18 @@ public final class ClientTasks {
       answer(current, waits.model());
     }
     reservations.renewIfDue(ports.clock().millis(), consent.unfinishedRuns());
+    goOnIfThereIsRoom();
+  }
+
+  /** The coordinator asks a site that has refused once more if it connects anew. */
+  private void goOnIfThereIsRoom() {
+    ClientTask current = held.current();
+    if ((current == null || current.state instanceof State.Refused) && disk.hasRecovered()) {
+      if (current != null) {
+        held.drop(current, Level.INFO, "the disk has room again");
+      }
+      hangUp(RefusalCode.REFUSAL_CODE_SHUTTING_DOWN, "this site's disk has room again");
+    }
   }
 
   /** The answer to the job leaves before that to the task, so that a decline costs no attempt. */
@@ -499,6 +520,7 @@ public final class ClientTasks {
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
     task.stage = Stage.of(offer);
+    task.diskBytes = 2 * model.totalBytes();
     byte[] job = offer.getJobJson().toByteArray();
     Optional<String> objection = consent.objection(job);
     if (objection.isPresent()) {
@@ -508,6 +530,7 @@ public final class ClientTasks {
     try {
       Optional<BaseModel> base = admission.lackingBase(job);
       if (base.isPresent()) {
+        task.diskBytes += base.get().bytes();
         task.state = new State.ReceivingBase(offer, base.get(), null);
         return;
       }
@@ -528,6 +551,9 @@ public final class ClientTasks {
         task.state = new State.Reading(offer, model, false);
       } else {
         held.refuse(task, e.getMessage());
+      }
+      if (isOfTheDisk(e)) {
+        disk.failed(task.diskBytes);
       }
       answerJob(task, () -> admission.afterRefusal(task.id.runId(), job, e));
       if (DataChecks.isByBudget(e)) {
@@ -633,6 +659,13 @@ public final class ClientTasks {
         OneLine.of(cause),
         TaskRunner.MEND_DISK);
     held.refuse(task, "this site cannot store the model");
+    disk.failed(task.diskBytes);
+  }
+
+  /** Whether the site's account or the key of a run could not be written. */
+  private static boolean isOfTheDisk(TaskRefusedException refusal) {
+    Throwable cause = refusal.getCause();
+    return (Outlook.PASSING.isThatOf(refusal) ? cause.getCause() : cause) instanceof IOException;
   }
 
   // ---- its work ----
@@ -657,6 +690,9 @@ public final class ClientTasks {
           } catch (Outbox.ChangedException damage) {
             agentThread.execute(() -> damaged(task, "model", damage));
             throw new TaskCancelledException(order.id().toString());
+          } catch (IOException | UncheckedIOException e) {
+            agentThread.execute(() -> disk.failed(task.diskBytes));
+            throw e;
           }
         };
     Ticket ticket =
@@ -828,22 +864,19 @@ public final class ClientTasks {
     if (kept.isPresent()) {
       held.drop(
           current, Level.INFO, "accepted, its receipt is kept, weight " + kept.get().weight());
+      disk.worked();
       crash.reached(CrashMoment.OUTBOX_ERASED);
     }
     return kept.isPresent();
   }
 
-  /** A job is over: its task goes, unless the update may have been counted. */
-  public void jobEnded(String run, String reason, boolean completed) {
+  /**
+   * A job is over: its task goes, unless the update may have been counted. Its state stays until
+   * the job is deleted.
+   */
+  public void jobEnded(String run, String reason) {
     training.closeAnalysis(run);
     held.dropLateIf(late -> late.id.runId().equals(run), reason);
-    try {
-      if (!completed) {
-        storage.forget(run);
-      }
-    } catch (IOException e) {
-      LOG.warn("run={} its state is not deleted: {}", run, e.toString());
-    }
     reservations.freeBudget(run);
     training.deleteResults(run);
     if (waitingOffer != null && waitingOffer.getKey().getRunId().equals(run)) {
@@ -859,6 +892,11 @@ public final class ClientTasks {
       held.drop(current, Level.INFO, reason);
       forget();
     }
+  }
+
+  /** The same, however the job has ended. */
+  public void jobEnded(String run, String reason, boolean completed) {
+    jobEnded(run, reason);
   }
 
   /** Gives up what is being done. What is done stays: an update is kept. */

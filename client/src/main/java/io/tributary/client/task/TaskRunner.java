@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TaskRunner implements TaskExecutor {
   /** What the operator of a site does about a task that its disk has ended. */
-  public static final String MEND_DISK = "make room, check permissions, and start this site again";
+  public static final String MEND_DISK = "make room, or check permissions; this site then goes on";
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskRunner.class);
 

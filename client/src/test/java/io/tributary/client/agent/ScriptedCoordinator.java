@@ -118,6 +118,16 @@ public final class ScriptedCoordinator {
     send(Envelope.newBuilder().setFarewell(Farewell.newBuilder().setRunId(run).setCompleted(true)));
   }
 
+  /** The job is stopped, and perhaps deleted afterwards. */
+  public void stop(String run, boolean deleted) {
+    open = null;
+    send(Envelope.newBuilder().setFarewell(Farewell.newBuilder().setRunId(run).setStopped(true)));
+    send(
+        Envelope.newBuilder()
+            .setLogEntries(
+                LogEntries.newBuilder().setRunId(run).setEnded(true).setDeleted(deleted)));
+  }
+
   /** The connection is cut once so many more bytes of chunks have come. */
   void cutAfter(long bytes) {
     cutAfterChunkBytes = chunkBytesReceived + bytes;

@@ -134,6 +134,20 @@ final class LocalStateTest {
   }
 
   @Test
+  void aStoppedJobsStateStaysUntilTheJobIsDeleted() {
+    world.start();
+    assertThat(sent(1, 1)).isEqualTo("0: 1.0");
+    Path state = world.home().resolve("state/" + TestJobs.RUN);
+    world.coordinator.stop(TestJobs.RUN, false);
+    world.settle();
+    assertThat(state.resolve("1.next")).exists();
+
+    world.coordinator.stop(TestJobs.RUN, true);
+    world.settle();
+    assertThat(state).doesNotExist();
+  }
+
+  @Test
   void aReceiptThatComesBackAfterTheNextTrainingFindsItsState() throws Exception {
     world.start();
     assertThat(sent(1, 1)).isEqualTo("0: 1.0");

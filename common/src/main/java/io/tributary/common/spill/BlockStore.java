@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -20,6 +21,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class BlockStore implements AutoCloseable {
   private static final int HEADER = 2 * Integer.BYTES + 2 * Long.BYTES;
+
+  /** A full store tries again once its disk has so many more free bytes. */
+  private static final long ROOM_MADE = 64 << 20;
 
   /** Names a block, usually by a digest of all that it was computed from. */
   public record Key(long high, long low) {}
@@ -36,13 +40,20 @@ public final class BlockStore implements AutoCloseable {
 
   private final Path directory;
   private final Opener opener;
+  private final LongSupplier freeBytes;
   private final BlockIndex index = new BlockIndex();
   private State state = State.OPEN;
   private @Nullable CipherFile file;
   private long end;
+  private long freeWhenFull = -1; // negative until a block has been lost
 
   /** The first block creates the file. */
   BlockStore(Path directory, Opener opener) {
+    this(directory, opener, () -> directory.toFile().getUsableSpace());
+  }
+
+  BlockStore(Path directory, Opener opener, LongSupplier freeBytes) {
+    this.freeBytes = freeBytes;
     this.directory = directory;
     this.opener = opener;
   }
@@ -69,7 +80,14 @@ public final class BlockStore implements AutoCloseable {
 
   /** Whether the block is missing, and could be kept. */
   public synchronized boolean wants(Key key) {
-    return state == State.OPEN && index.get(key) < 0;
+    return index.get(key) < 0 && takesBlocks();
+  }
+
+  private boolean takesBlocks() {
+    if (state == State.FULL && freeBytes.getAsLong() > freeWhenFull + ROOM_MADE) {
+      state = State.OPEN;
+    }
+    return state == State.OPEN;
   }
 
   public synchronized Optional<ByteBuffer> get(Key key) {
@@ -91,7 +109,7 @@ public final class BlockStore implements AutoCloseable {
   }
 
   public synchronized void put(Key key, byte[] bytes) {
-    if (state != State.OPEN) {
+    if (!takesBlocks()) {
       return;
     }
     try {
@@ -111,8 +129,7 @@ public final class BlockStore implements AutoCloseable {
 
   /** Updates and receipts need the disk more, so some room stays free. It looks once a megabyte. */
   private void requireRoom(int bytes) throws IOException {
-    if ((end + bytes) >> 20 > end >> 20
-        && directory.toFile().getUsableSpace() < Math.min(end, 1L << 30)) {
+    if ((end + bytes) >> 20 > end >> 20 && freeBytes.getAsLong() < Math.min(end, 1L << 30)) {
       throw new IOException("its disk is nearly full");
     }
   }
@@ -139,15 +156,16 @@ public final class BlockStore implements AutoCloseable {
     if (state == State.OPEN && file != null) {
       file.force();
     }
-    return state == State.OPEN;
+    return state == State.OPEN && freeWhenFull < 0;
   }
 
   private void giveUp(IOException cause) {
     if (state == State.OPEN) {
       state = State.FULL;
+      freeWhenFull = freeBytes.getAsLong();
       LoggerFactory.getLogger(BlockStore.class)
           .warn(
-              "{} cannot hold more vectors, tokens or checkpoints ({}), so they are computed again whenever they are needed, which is slow: make room there, and start again",
+              "{} cannot hold more vectors, tokens or checkpoints ({}), so they are computed again whenever they are needed, which is slow: make room there",
               directory,
               OneLine.of(cause));
     }

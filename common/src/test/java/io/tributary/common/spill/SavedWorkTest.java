@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +105,26 @@ class SavedWorkTest {
 
       assertThat(store.get(FIRST)).isEmpty();
       assertThat(store.wants(SECOND)).isFalse();
+    }
+  }
+
+  @Test
+  void aStoreTakesBlocksAgainWhenRoomIsMade() throws IOException {
+    AtomicLong free = new AtomicLong();
+    BlockStore.Opener disk =
+        () -> {
+          if (free.get() == 0) {
+            throw new IOException("No space left on device");
+          }
+          return CipherFile.temporary();
+        };
+    try (BlockStore store = new BlockStore(run, disk, free::get)) {
+      store.put(FIRST, NOTE);
+      free.set(1L << 30);
+      store.put(SECOND, NOTE);
+
+      assertThat(store.get(SECOND)).isPresent();
+      assertThat(store.force()).as("the first block is lost").isFalse();
     }
   }
 

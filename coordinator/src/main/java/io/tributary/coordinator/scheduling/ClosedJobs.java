@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
+import io.tributary.common.job.ValidationJob;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
@@ -105,7 +106,21 @@ public final class ClosedJobs {
     return announced;
   }
 
-  /** A job's model is gone, so sites are no longer invited to ask for it. */
+  /**
+   * A job's files are gone: sites are no longer invited to ask for its model, and drop its state.
+   */
+  void tellDeleted(JobRow job) {
+    announcedOf = -1;
+    if (job.spec().keepsStateAtSites()) {
+      newestEntry(job)
+          .ifPresent(entry ->
+              sites.names().stream()
+                  .filter(site -> ValidationJob.trainsAt(job.spec(), site.value()))
+                  .toList()
+                  .forEach(site -> sites.send(site, entry)));
+    }
+  }
+
   void modelDeleted() {
     announcedOf = -1;
   }
@@ -119,6 +134,7 @@ public final class ClosedJobs {
                 .setLogEntries(
                     entry.getLogEntries().toBuilder()
                         .setEnded(true)
+                        .setDeleted(deleted.contains(job))
                         .setCompleted(job.state() == JobState.COMPLETED && !deleted.contains(job)))
                 .build());
   }

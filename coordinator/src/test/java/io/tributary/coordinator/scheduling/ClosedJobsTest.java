@@ -233,8 +233,8 @@ class ClosedJobsTest {
     var before = jobs.newestEntries().get(0).getLogEntries();
     assertThat(before.getCompleted()).isTrue();
     deleted.add(ledger.job(RUN).orElseThrow());
-    jobs.modelDeleted();
+    jobs.tellDeleted(ledger.job(RUN).orElseThrow());
     assertThat(jobs.newestEntries().get(0).getLogEntries())
-        .isEqualTo(before.toBuilder().setCompleted(false).build());
+        .isEqualTo(before.toBuilder().setCompleted(false).setDeleted(true).build());
   }
 }
