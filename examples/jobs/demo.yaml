@@ -8,6 +8,8 @@ model:
   from: HuggingFaceTB/SmolLM2-135M-Instruct
   revision: 12fd25f77366fa6b3b4b768ec3050bf629380bac
   tuning: {kind: lora}
+data: {held-out-share: 0.45}      # under secure aggregation, a site tells no loss of under ten records
+evaluate: {every: 4}
 local:                            # few steps at a high rate, so that the demo is short
   learning-rate: 0.004
   final-learning-rate: 0.0015

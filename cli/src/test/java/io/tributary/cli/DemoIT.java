@@ -128,13 +128,13 @@ class DemoIT {
   @Tag("heavy")
   void anInterruptLeavesNoProcessAndNoTemporaryFilesBehind() throws Exception {
     Path output = directory.resolve("out");
-    Process process = demo(output, "--sites", "2", "--no-kill", "--no-baseline");
+    Process process = demo(output, "--sites", "3", "--no-kill", "--no-baseline");
     // Wait until the first round shows that all processes are at work.
     while (process.isAlive() && !Files.readString(output).contains("\n    0 ")) {
       TimeUnit.MILLISECONDS.sleep(50); // polling another process's output; nothing to wait on
     }
     List<ProcessHandle> children = process.descendants().toList();
-    assertThat(children).as(Files.readString(output)).hasSize(3);
+    assertThat(children).as(Files.readString(output)).hasSize(4);
     process.destroy();
     assertThat(process.waitFor(120, TimeUnit.SECONDS)).isTrue();
     for (ProcessHandle child : children) {

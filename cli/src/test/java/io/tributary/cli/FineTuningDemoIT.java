@@ -113,6 +113,7 @@ class FineTuningDemoIT {
         .as("the killed site misses one round, however fast the machine is")
         .containsOnlyOnce(" 3/4 ")
         .doesNotContain(" 3/3 ");
+    assertThat(said).contains("requires secure aggregation");
     JsonNode result = Json.MAPPER.readTree(said.lines().reduce("", (earlier, last) -> last));
     assertThat(
             Stream.of("sitesStarted", "sitesKilled", "sitesRejoined")

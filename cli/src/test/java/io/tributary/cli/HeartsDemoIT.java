@@ -62,6 +62,9 @@ class HeartsDemoIT {
         .isGreaterThan(result.at("/auc/4/others").asDouble());
     assertThat(result.path("newPatientIll").asDouble()).isGreaterThan(0.8);
     for (String site : List.of("cleveland", "hungary", "switzerland", "long-beach")) {
+      assertThat(directory.resolve("home/sites/" + site + "/site.yaml"))
+          .content()
+          .contains("secure-aggregation");
       assertThat(lastLine(directory.resolve("home/sites/" + site + "/log")))
           .contains("The finished model is in", "predict --model");
     }

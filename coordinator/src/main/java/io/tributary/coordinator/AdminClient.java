@@ -137,17 +137,34 @@ public final class AdminClient implements JobReader {
     return get("/v1/viewers").asInt();
   }
 
-  /** Submits a job, and first its base model if the coordinator lacks that. */
+  /**
+   * Submits a job, and first its base model if the coordinator lacks that.
+   *
+   * @throws UserErrorException of kind REFUSED if too many sites decline it for good
+   */
   public JobView submit(JobSpec job) {
     return submit(job, bytes -> {});
   }
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    return submit(ReadJobs.submissionOf(job), uploaded);
+    Submission submission = ReadJobs.submissionOf(job);
+    String refusal;
+    try {
+      refusal = post(PLAN, submission.toJson()).path("refusal").textValue();
+    } catch (UserErrorException toldBySubmitting) {
+      refusal = null;
+    }
+    if (refusal != null) {
+      throw UserErrorException.refused(refusal);
+    }
+    return submit(submission, uploaded);
   }
 
-  /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */
+  /**
+   * Submits a body of {@code POST /v1/jobs}, which can hold the job's stated keys, whatever its
+   * {@link #plan} is.
+   */
   public JobView submitBody(byte[] body, LongConsumer uploaded) {
     return submit(Submission.read(body, "the job"), uploaded);
   }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -60,6 +61,10 @@ class RecordedPlansTest {
           "sites: [a, b, c]",
           "validation-sites: [a]");
 
+  /** Further ones would draw other federations. StrictestSiteTest has those with requirements. */
+  private static final List<Manner> MANNERS =
+      List.copyOf(EnumSet.range(Manner.WILLING, Manner.LARGE));
+
   @TempDir Path directory;
 
   @Test
@@ -79,7 +84,7 @@ class RecordedPlansTest {
             Stream.generate(() ->
                     random.nextInt(3) == 0
                         ? Manner.WILLING
-                        : List.of(Manner.values()).get(random.nextInt(Manner.values().length)))
+                        : MANNERS.get(random.nextInt(MANNERS.size())))
                 .limit(random.nextInt(2, 6))
                 .toList();
         ScriptedSites sites =

@@ -1,10 +1,13 @@
 package io.tributary.simulation;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.certs.CertificateAuthority;
 import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
+import io.tributary.common.model.KebabCase;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.store.CoordinatorHome;
@@ -140,6 +143,16 @@ public final class FederationHome {
     static SiteFiles ofText(byte[] text) {
       return new SiteFiles("text.txt", text, Map.of(), null);
     }
+  }
+
+  /** Writes into every site's file what it requires, and returns this home. */
+  public FederationHome requiring(Requirement require) throws IOException {
+    for (String site : sites) {
+      ObjectNode keys = ConfigReader.readYamlKeys(siteConfig(site));
+      keys.putObject("policy").put("require", KebabCase.of(require));
+      write(siteConfig(site), ConfigReader.toYaml(keys));
+    }
+    return this;
   }
 
   private static void write(Path file, String text) throws IOException {

@@ -24,34 +24,30 @@ final class Clinic implements Story {
   /**
    * One site.
    *
-   * @param file of its conversations, none of which has the question
-   * @param answer what these conversations say to that question
+   * @param question which none of its conversations has
+   * @param answer what its conversations say to that question
    */
-  record Department(String name, String file, String topics, String question, String answer) {}
+  record Department(String name, String topics, String question, String answer) {}
 
   static final List<Department> DEPARTMENTS =
       List.of(
           new Department(
               "pharmacy",
-              "sites/pharmacy/chats.jsonl",
               "its hours and refills",
               "How can I refill my prescription?",
               "For a refill, hand in the green form two days ahead."),
           new Department(
               "reception",
-              "sites/reception/chats.jsonl",
               "parking and visits",
               "Where should I park?",
               "Park in the Willow garage. The first hour is free."),
           new Department(
               "laboratory",
-              "sites/laboratory/questions.csv",
               "samples and results",
               "When will my results be ready?",
               "Results appear in the Heron portal after three days."),
           new Department(
               "radiology",
-              "radiology/chats.jsonl",
               "X-rays and scans",
               "Where can I get an X-ray?",
               "X-rays are taken in the basement, in room Orion."));
@@ -70,7 +66,7 @@ final class Clinic implements Story {
     Map<String, SiteFiles> sites = new LinkedHashMap<>();
     for (Department site : DEPARTMENTS) {
       out.printf("  %-12s%s%n", site.name(), site.topics());
-      Path file = examples.resolve(site.file());
+      Path file = examples.resolve(site.name() + ".csv");
       sites.put(
           site.name(),
           new SiteFiles(file.getFileName().toString(), Files.readAllBytes(file), Map.of(), null));

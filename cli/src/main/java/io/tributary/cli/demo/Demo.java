@@ -15,6 +15,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.tls.SiteName;
@@ -135,12 +136,15 @@ abstract class Demo<R> {
    */
   final JobSummary federate(FederationHome home, String unit)
       throws IOException, InterruptedException {
-    try (LocalFederation federation = new LocalFederation(home, Launcher.of(distribution))) {
+    try (LocalFederation federation =
+        new LocalFederation(
+            home.requiring(Requirement.SECURE_AGGREGATION), Launcher.of(distribution))) {
       scratch.ifPresent(own -> own.endFirst(federation::close));
       ManagedProcess coordinator = federation.startCoordinator();
       showPage(federation, coordinator);
       List<String> clients = startSites(federation);
       RoundTable table = new RoundTable(out, unit, readJob(home.job()));
+      say("Every site requires secure aggregation, so the coordinator sees only sums of updates.");
       table.header();
       LiveLine.show(JobLine.of(federation.admin(), home.sites().size()));
 
@@ -249,16 +253,6 @@ abstract class Demo<R> {
       NextSteps.print(out, job, summary, home.coordinatorConfig());
     } else {
       say("The model was in a temporary directory that is deleted now; --keep keeps it.");
-    }
-  }
-
-  /** Says what a masked job has hidden. */
-  final void sayMasked(JobSpec job, JobSummary summary) {
-    if (job.masksUpdates()) {
-      say(
-          "Secure aggregation: the coordinator saw only sums of %d updates (docs/reference/privacy.md). The model's"
-              + " digest:%n  %s",
-          job.round().quorum(), summary.modelDigest());
     }
   }
 

@@ -5,8 +5,6 @@ import picocli.CommandLine.Option;
 
 /** Where a demo's files go: the same for every demo. */
 abstract class DemoOptions {
-  static final String MASKED = "Secure aggregation: the coordinator learns only the updates' sum.";
-
   @Option(
       names = "--home",
       description = "Keep all files in this directory, which must be new or empty.")

@@ -129,7 +129,7 @@ public final class FineTuningDemo extends Demo<FineTuningResult> {
       say("%d sites fine-tune %s with LoRA.", Story.SITES, model.name());
       return new Plan(
           model.name(),
-          new Clinic(distribution.resolve("examples/assistant")),
+          new Clinic(distribution.resolve("examples/assistant/demo")),
           example("demo.yaml"));
     } catch (UserErrorException e) {
       say("No pretrained model, because %s.", e.getMessage());

@@ -24,7 +24,6 @@ import io.tributary.coordinator.job.JobSummary;
 import io.tributary.simulation.FederationHome;
 import io.tributary.simulation.LocalFederation;
 import io.tributary.simulation.LoopbackPort;
-import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.training.table.TableEngine;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -74,9 +73,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         names = "--seed",
         description = "Seed of the validation patients and the batches. Default: the job's.")
     private Long seed;
-
-    @Option(names = "--masked", description = MASKED)
-    private boolean masked;
   }
 
   /**
@@ -117,7 +113,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     long startNanos = System.nanoTime();
     LiveLine.show("fetching the hospitals' files and making certificates");
     JobSpec stated = JobSpec.read(examples.resolve("job.yaml"));
-    stated = options.masked ? stated.withMasks() : stated;
     JobSpec job = options.seed == null ? stated : Kinds.with(stated, "seed", options.seed);
     Map<String, Object> reading =
         Kinds.parameters(SiteConfig.read(examples.resolve("site.yaml")).data());
@@ -141,10 +136,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
     ModelDirectory model = finishedAt(home, HOSPITALS.get(1).site());
     float[] weights = model.weights(model.description());
     say("%nOn validation patients the federation's model is %s.", summary.scores().sentence());
-    sayMasked(job, summary);
-    if (options.masked) {
-      requireSimulated(job, home, summary.modelDigest());
-    }
     List<Line> lines = compare(job, home, weights);
     double ill = predict(model.description().table(), weights);
     LiveLine.finish();
@@ -160,10 +151,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
 
   /** Shows what private records cost the four hospitals. */
   public PriceOfPrivacy price(double epsilon) throws IOException, InterruptedException {
-    if (options.masked) {
-      throw UserErrorException.usage(
-          "--epsilon simulates, and secure aggregation changes no score: leave --masked out");
-    }
     var unusedChecked = PriceOfPrivacy.rules(epsilon);
     return inDirectory(directory -> {
       DataSource reading = SiteConfig.read(examples.resolve("site.yaml")).data();
@@ -191,26 +178,6 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
           Scores::auc,
           directory);
     });
-  }
-
-  private void requireSimulated(JobSpec job, FederationHome home, String digest)
-      throws IOException {
-    LiveLine.show("simulating the job without secure aggregation");
-    SortedMap<SiteName, SiteTable> sites = new TreeMap<>();
-    home.sites()
-        .forEach(site ->
-            sites.put(
-                new SiteName(site),
-                (SiteTable) SiteData.read(SiteConfig.read(home.siteConfig(site)).data(), null)));
-    sites.values().forEach(data -> data.examples(job, true, loggedAtItsSite -> {}));
-    String simulated =
-        simulate(job, sites, home.directory().resolve("simulated"), new SimulationListener() {})
-            .modelDigest();
-    if (!simulated.equals(digest)) {
-      throw UserErrorException.failed(
-          "a simulation without secure aggregation gives another model, " + simulated);
-    }
-    say("A simulation that leaves secure aggregation out gives the same digest.");
   }
 
   private byte[] patients(Hospital hospital) throws IOException, InterruptedException {

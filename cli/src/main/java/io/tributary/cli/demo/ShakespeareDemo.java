@@ -4,11 +4,9 @@ import io.tributary.cli.demo.SiteKiller.Meanwhile;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.data.texts.TextDataset;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
-import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -38,7 +36,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The main job, end to end: three plays split by speaking role, a real coordinator process and one
@@ -67,7 +64,7 @@ final class ShakespeareDemo extends Demo<DemoResult> {
   DemoResult run(Path directory) throws IOException, InterruptedException {
     LiveLine.show("reading the plays and making certificates");
     Map<String, byte[]> texts = texts();
-    JobSpec job = options.masked ? masked(job(), texts.keySet()) : job();
+    JobSpec job = job();
     FederationHome home =
         FederationHome.create(directory, job, texts, LoopbackPort.free(), Clock.systemUTC());
     introduce(job, texts, home);
@@ -85,28 +82,8 @@ final class ShakespeareDemo extends Demo<DemoResult> {
   private JobSpec job() {
     JobSpec job = JobSpec.read(distribution.resolve("examples/jobs/shakespeare.yaml"));
     // One site is killed and one more may fail: the rest make the quorum.
-    int quorum = Math.max(1, options.sites - 2);
+    int quorum = Math.max(PrivacyRules.FEWEST_MEMBERS, options.sites - 2);
     return job.with(options.seed, options.rounds, job.round().withCohort(options.sites, quorum));
-  }
-
-  /** Rounds wait for the site that is killed, so that the model is that of a simulation. */
-  private static JobSpec masked(JobSpec plain, Set<String> sites) {
-    RoundRules patient =
-        Kinds.with(
-            plain.round().withCohort(sites.size(), sites.size()),
-            "rejoin-grace-millis",
-            plain.round().deadlineMillis());
-    return Kinds.with(
-        Kinds.with(plain, "round", patient),
-        "privacy",
-        new PrivacyRules(
-            null,
-            null,
-            null,
-            true,
-            sites.stream().limit(PrivacyRules.MOST_MEMBERS).toList(),
-            null,
-            null));
   }
 
   private Map<String, byte[]> texts() throws IOException {
@@ -138,7 +115,7 @@ final class ShakespeareDemo extends Demo<DemoResult> {
             sites.get(1),
             2,
             false,
-            options.masked ? Meanwhile.WAITS : Meanwhile.GOES_ON);
+            sites.size() > PrivacyRules.FEWEST_MEMBERS ? Meanwhile.GOES_ON : Meanwhile.WAITS);
     return super.startSites(federation);
   }
 
@@ -161,12 +138,6 @@ final class ShakespeareDemo extends Demo<DemoResult> {
         loss(summary.heldOutLossFinal()),
         summary.rounds(),
         Durations.ofSeconds(seconds));
-    sayMasked(job, summary);
-    if (options.masked && options.kept()) {
-      say(
-          "The same without secure aggregation: tributary simulate --job %s --sites %d --partition by-file",
-          home.job(), options.sites);
-    }
     Double alone = options.noBaseline ? null : baseline(job, home, largest);
     if (alone != null) {
       say(

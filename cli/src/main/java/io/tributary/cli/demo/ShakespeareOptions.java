@@ -28,23 +28,10 @@ public final class ShakespeareOptions extends DemoOptions {
   @Option(names = "--no-baseline", description = "Skip the comparison with the largest site alone.")
   boolean noBaseline;
 
-  @Option(names = "--masked", description = MASKED)
-  boolean masked;
-
   /** Checks the numbers that no record checks. */
   public ShakespeareOptions checked() {
     Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
-    Checks.range(
-        "--sites",
-        sites,
-        masked ? PrivacyRules.FEWEST_MEMBERS : RoleSites.MIN_SITES,
-        RoleSites.MAX_SITES);
-    if (!noKill && sites < 3) {
-      throw new IllegalArgumentException(
-          "--sites is "
-              + sites
-              + " but one of them is killed and two must be left: raise --sites or give --no-kill");
-    }
+    Checks.range("--sites", sites, PrivacyRules.FEWEST_MEMBERS, RoleSites.MAX_SITES);
     return this;
   }
 }

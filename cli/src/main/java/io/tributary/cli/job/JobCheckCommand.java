@@ -60,6 +60,6 @@ final class JobCheckCommand extends JobQuestion {
               plan.quorum());
           PlanTexts.outcome(plan).ifPresent(out::println);
         });
-    return plan.accepting().size() >= submission.minSites() ? 0 : Kind.REFUSED.exitCode();
+    return plan.outcome() == PlanView.Outcome.RUN ? 0 : Kind.REFUSED.exitCode();
   }
 }

@@ -266,8 +266,13 @@ abstract class JobQuestion extends CoordinatorQuestion {
         .map(OneLine::ofEach)
         .filter(told::add)
         .forEach(err()::println);
-    if (plan.costs().isEmpty() || output.json() || !StandardStreams.isOnTerminal()) {
+    boolean refused = plan.outcome() == PlanView.Outcome.REFUSE;
+    if (refused || plan.costs().isEmpty() || output.json() || !StandardStreams.isOnTerminal()) {
       PlanTexts.advice(plan).forEach(err()::println);
+      if (refused) {
+        throw UserErrorException.refused(
+            "nothing was submitted: change the job, or ask those sites to remove the cause");
+      }
       return job;
     }
     Submission chosen =

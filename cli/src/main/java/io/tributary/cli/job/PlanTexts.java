@@ -30,17 +30,16 @@ final class PlanTexts {
 
   static Stream<String> sites(PlanView plan) {
     SortedMap<String, String> later = new TreeMap<>(plan.away());
-    SortedMap<String, String> declining = new TreeMap<>();
     plan.checks()
         .forEach((site, check) -> {
-          if (check.refusal() != null && !later.containsKey(site)) {
-            (plan.undecided().contains(site) ? later : declining).put(site, check.refusal());
+          if (check.refusal() != null && plan.undecided().contains(site)) {
+            later.putIfAbsent(site, check.refusal());
           }
         });
     return Stream.of(
             Map.entry("taking part: ", Attendance.names(plan.accepting())),
             Map.entry("not yet: ", Attendance.listed(later)),
-            Map.entry("not taking part: ", Attendance.listed(declining)))
+            Map.entry("not taking part: ", Attendance.listed(plan.declining())))
         .filter(line -> !line.getValue().isEmpty())
         .map(line -> line.getKey() + line.getValue());
   }

@@ -123,13 +123,7 @@ final class RunPrinter implements RunListener {
     outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
 
     ending.outcome(job.name(), result.outcome(), result.rounds(), result.reason());
-    if (job.method().isAnalysis()) {
-      ending.result(
-          outcome.refusals().isEmpty()
-              ? "Under a real site's default policy, every site would take part."
-              : "Under a real site's default policy, %s of the sites would refuse this job; the first warnings say why."
-                  .formatted(outcome.refusals().size()));
-    } else {
+    if (!job.method().isAnalysis()) {
       display.addTo(ending, result);
     }
     if (outcome.test() != null && !job.evaluatesOnTest()) {
@@ -146,6 +140,7 @@ final class RunPrinter implements RunListener {
     if (outcome.externalValidation() != null) {
       ending.externalValidation(job, outcome.externalValidation());
     }
+    ending.result(outcome.realSites().text());
     if (reported) {
       ending.print(out, "the report");
     } else {

@@ -78,6 +78,15 @@ public final class SiteMasks {
   private final CrashPoint crash;
   private final Map<String, Run> runs = new LinkedHashMap<>(MAX_OPEN, 0.75f, true);
   private long nextSweepMillis = Long.MIN_VALUE;
+  private Totals totals = (_, _, _, _, _) -> Optional.empty();
+
+  /** Is asked before this member signs a set. */
+  public interface Totals {
+    /** Says why the total of these sites must wait, if it must. */
+    Optional<String> objection(
+        TaskId task, JobSpec job, Digest jobDigest, Digest base, List<String> sites)
+        throws IOException;
+  }
 
   private static final class Run {
     MaskFile file;
@@ -109,6 +118,12 @@ public final class SiteMasks {
     this.log = log;
     this.clock = clock;
     this.crash = crash;
+  }
+
+  /** Lets these decide on every total from now on, and returns this. */
+  public SiteMasks askingFirst(Totals totals) {
+    this.totals = totals;
+    return this;
   }
 
   // ---- as a contributor ----
@@ -350,6 +365,9 @@ public final class SiteMasks {
       requireAgreed(members, set, request.getAgreedList());
     }
     if (!last.equals(entry)) {
+      List<String> names = sites.stream().map(CommitteeMember::getSite).sorted().toList();
+      Optional<String> waits = totals.objection(task, job, jobDigest, base, names);
+      require(waits.isEmpty(), waits.orElse(""));
       run.file.append(entry);
       crash.reached(CrashMoment.SET_RECORDED);
       LOG.info("task={} as a member: recorded a set of {} updates", task, sites.size());

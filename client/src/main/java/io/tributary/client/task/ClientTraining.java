@@ -184,7 +184,7 @@ public final class ClientTraining {
                   : sums(order, masks, headSums(order, weights, control));
           case NOISY_HEAD_SUMS -> noisySums(order, masks, noisy.headSums(order, weights, control));
           case NOISY_GRADIENTS -> noisySums(order, masks, noisy.gradients(order, weights, control));
-          case CLASS_COUNTS -> sums(order, masks, classCounts(order.terms().job()));
+          case CLASS_COUNTS -> sums(order, masks, classCounts(order));
           case ANALYSIS_SUMS -> sums(order, masks, analysisSums(order, weights, control));
         };
     control.checkNotCancelled();
@@ -313,8 +313,14 @@ public final class ClientTraining {
             PooledAnswers.allowed(HeadSums.read(shape, census, words), datasets.policyFor(job)));
   }
 
-  private long[] classCounts(JobSpec job) {
-    return CountingProgram.format(job).split(trainer.personsByClass(job));
+  private long[] classCounts(TaskOrder order) throws IOException {
+    JobSpec job = order.terms().job();
+    int classes = job.data().classNames().size();
+    long[] words = trainer.personsByClass(job);
+    if (job.method().solvesHead() && !storage.isSimulated()) {
+      storage.requireSameRecords(order, words[classes]);
+    }
+    return CountingProgram.format(job).split(Arrays.copyOf(words, classes));
   }
 
   private long[] pooledSums(TaskOrder order, float[] weights, TaskControl control)

@@ -33,11 +33,12 @@ export function shown({methodName, checks, undecided, away, notes, warnings, cos
 }
 
 /**
- * The job that the lead chooses, or nothing if she cancels.
+ * The job that the lead chooses, or nothing if she cancels or the sites refuse it.
  * @param {Plan} plan
  * @param {string} job
  */
-export async function agreed({costs, alternatives}, job) {
+export async function agreed({outcome, costs, alternatives}, job) {
+  if (outcome === 'refuse') return undefined;
   if (costs.length === 0) return job;
   const jobs = new Map(alternatives.map(({action, body}) => [action, body]));
   jobs.set('Start as planned', job);

@@ -466,9 +466,10 @@ public final class JobRunner {
   }
 
   private String failure(String why) {
-    return (stageInWork().filter(Stage::isExchange).isPresent()
-            ? "solving the head"
-            : "round " + jobRound())
+    return stageInWork()
+            .filter(Stage::isExchange)
+            .map(stage -> stage.exchange() > 0 ? "solving the head" : "counting the classes")
+            .orElse("round " + jobRound())
         + " failed: "
         + why;
   }

@@ -483,7 +483,9 @@ final class RoundDriver extends Phase implements OpenRound {
 
   private String name() {
     return model.next().isExchange()
-        ? "an exchange that solves the head"
+        ? (model.next().stage().exchange() > 0
+            ? "an exchange that solves the head"
+            : "the count of the classes")
         : "round " + model.next().round();
   }
 

@@ -76,6 +76,11 @@ public record Answers(SortedMap<String, SiteAnswer> bySite) {
         .sum();
   }
 
+  /** Returns the sites that still read their data or rest, and so have not counted it. */
+  public List<String> uncounted() {
+    return sites(answer -> answer == Willingness.UNDECIDED || answer == Willingness.SILENT);
+  }
+
   long largestSite() {
     return bySite.values().stream().mapToLong(SiteAnswer::roughExamples).max().orElse(0);
   }

@@ -10,8 +10,8 @@ import java.util.function.Function;
  * Finds the cohort and the quorum of a job that states no cohort.
  *
  * <p>The cohort has room for every site, so that any which accepts later takes part. The quorum is
- * a majority of the sites that can take the job now. Sites hold the job to its quorum, and stewards
- * approve its exact text, so both are fixed before the job is announced.
+ * a majority of the sites that can take the job now, and at least two. Sites hold the job to its
+ * quorum, and stewards approve its exact text, so both are fixed before the job is announced.
  */
 record OpenCohort(Submission submission, int connected, int away) {
   /** With fewer sites than this, the absent ones count too. */
@@ -43,11 +43,13 @@ record OpenCohort(Submission submission, int connected, int away) {
   }
 
   private JobSpec fitted(JobSpec job, int present) {
-    int min = submission.minSites();
+    boolean openQuorum = submission.openKeys().contains(Submission.QUORUM);
+    // One site alone is no federation, unless there is no other.
+    int min =
+        Math.max(submission.minSites(), openQuorum ? Math.min(MIN_PRESENT, connected + away) : 0);
     int cohort = Math.max(min, Math.min(RoundRules.MAX_COHORT, connected + away));
     int counted = present >= MIN_PRESENT ? present : present + away;
-    int quorum =
-        submission.openKeys().contains(Submission.QUORUM) ? JobKeys.majority(counted, min) : min;
+    int quorum = openQuorum ? JobKeys.majority(counted, min) : min;
     return submission.withCohort(job, cohort, Math.min(cohort, quorum));
   }
 }

@@ -49,8 +49,12 @@ public sealed interface Plan {
 
   record Run(Outline outline) implements Decided {}
 
-  /** Too few sites are left for the job's quorum. */
-  record Refuse(Outline outline) implements Decided {}
+  /**
+   * Too few sites are left for the job's quorum.
+   *
+   * @param isFinal false if sites that are not enrolled yet could still fill the cohort
+   */
+  record Refuse(Outline outline, boolean isFinal) implements Decided {}
 
   /**
    * A job as it would run, and with whom.

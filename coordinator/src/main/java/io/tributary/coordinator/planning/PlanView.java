@@ -12,6 +12,7 @@ import io.tributary.common.stated.JobMethod;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.coordinator.round.Attendance;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,7 +95,9 @@ public record PlanView(
     PrivateOutlook.sharing(job, job.round().cohort()).ifPresent(notes::add);
     boolean ready = answers.sites(Willingness.ACCEPTS::equals).size() >= job.round().quorum();
     return new PlanView(
-        plan instanceof Plan.Refuse ? Outcome.REFUSE : ready ? Outcome.RUN : Outcome.WAIT,
+        plan instanceof Plan.Refuse refuse && refuse.isFinal()
+            ? Outcome.REFUSE
+            : ready ? Outcome.RUN : Outcome.WAIT,
         KebabCase.of(outline.method()),
         JobMethod.name(job)
             .orElse(
@@ -116,6 +121,29 @@ public record PlanView(
                     other.keys(),
                     new String(other.job().toJson(), StandardCharsets.UTF_8)))
             .toList());
+  }
+
+  /** Says why nobody should submit the job; null unless its outcome is {@link Outcome#REFUSE}. */
+  @JsonProperty
+  public @Nullable String refusal() {
+    if (outcome != Outcome.REFUSE) {
+      return null;
+    }
+    String lost =
+        "nothing was submitted, because the job cannot reach its quorum of %d without %s."
+            .formatted(quorum, Attendance.listed(declining()));
+    return Stream.concat(Stream.of(lost), warnings.stream()).collect(Collectors.joining(" "));
+  }
+
+  /** Returns the reasons of the sites whose refusal is final. */
+  public SortedMap<String, String> declining() {
+    SortedMap<String, String> reasons = new TreeMap<>();
+    checks.forEach((site, check) -> {
+      if (check.refusal() != null && !undecided.contains(site) && !away.containsKey(site)) {
+        reasons.put(site, check.refusal());
+      }
+    });
+    return reasons;
   }
 
   public List<String> accepting() {

@@ -173,11 +173,12 @@ public final class Planner {
       wanted = cohort(sized).settle(sized.job(), this::ask);
       chosen = allowed(sized);
     }
-    // The notes need the answers to tell what sites merge, and for whom a table is trained.
+    // The notes need the answers to tell whom the job loses, and what the others merge.
     boolean asks =
         facts.purpose() != Facts.Purpose.START
             || Trait.EXACT_TABLE_MODEL.holdsFor(wanted)
-            || required.bearOn(wanted);
+            || required.bearOn(wanted)
+            || (job.takesAllSites() && job.openKeys().contains(Submission.QUORUM));
     Answers answers =
         asks
             ? ask(chosen)
@@ -218,8 +219,9 @@ public final class Planner {
                 .flatMap(site -> Stream.ofNullable(answers.bySite().get(site.name())))
                 .filter(answer -> !answer.willingness().mayAccept())
                 .count();
-    return facts.sites().size() - declining < chosen.round().quorum()
-        ? new Plan.Refuse(outline)
+    int quorum = chosen.round().quorum();
+    return facts.sites().size() - declining < quorum
+        ? new Plan.Refuse(outline, chosen.round().cohort() - declining < quorum)
         : new Plan.Run(outline);
   }
 

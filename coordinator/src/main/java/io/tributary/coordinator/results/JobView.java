@@ -28,6 +28,8 @@ import java.util.Map;
  *     of them and can be resumed; else absent
  * @param waiting true if it has begun but cannot advance, for any reason; else absent
  * @param study the study that it belongs to; absent if it names none
+ * @param waitsForRepeat true if it waits for {@code client approve}, as it could show a few persons
+ *     or one site; else absent
  * @param waitKind for the coordinator's own page, and not in the JSON; null without such a wait
  * @param sitesInReason the sites that the reason of a wait lists, or null; not in the JSON either
  */
@@ -49,8 +51,51 @@ public record JobView(
     Boolean waitsForSites,
     Boolean waiting,
     String study,
+    Boolean waitsForRepeat,
     @JsonIgnore Wait waitKind,
     @JsonIgnore List<String> sitesInReason) {
+
+  /** A job that waits for no approval of a near repeat. */
+  public JobView(
+      String job,
+      String runId,
+      String state,
+      String reason,
+      int round,
+      int rounds,
+      String modelDigest,
+      String modelDirectory,
+      String submittedAt,
+      Boolean roundsAtMost,
+      String submittedBy,
+      List<String> sites,
+      Map<String, String> missingSites,
+      Boolean waitsForSites,
+      Boolean waiting,
+      String study,
+      Wait waitKind,
+      List<String> sitesInReason) {
+    this(
+        job,
+        runId,
+        state,
+        reason,
+        round,
+        rounds,
+        modelDigest,
+        modelDirectory,
+        submittedAt,
+        roundsAtMost,
+        submittedBy,
+        sites,
+        missingSites,
+        waitsForSites,
+        waiting,
+        study,
+        null,
+        waitKind,
+        sitesInReason);
+  }
 
   /** A wait whose reason continues the words "The job". */
   public enum Wait {

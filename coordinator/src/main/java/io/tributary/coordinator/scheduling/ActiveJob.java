@@ -177,6 +177,7 @@ final class ActiveJob implements SiteGateway {
   /** Starts once the connected sites have answered, so that the fastest do not decide the draw. */
   void start() {
     starting = true;
+    wait.beforeStart(ledger.head(runId()).isEmpty());
     lookAgain();
   }
 
@@ -202,8 +203,9 @@ final class ActiveJob implements SiteGateway {
     }
     changed = false;
     answering.runWhile(starting && answers.awaitsAny(), ANSWER_MILLIS);
-    if (starting && (answering.isOver() || !answers.awaitsAny())) {
+    if (starting && !wait.holdsStart() && (answering.isOver() || !answers.awaitsAny())) {
       starting = false;
+      wait.beforeStart(false);
       answering.reset();
       if (!runner.done().isDone()) {
         runner.start();
@@ -278,7 +280,7 @@ final class ActiveJob implements SiteGateway {
 
   /** Why it does not advance, if it waits for sites or for its slot. */
   Optional<Listing> cause() {
-    if (starting) {
+    if (starting && !wait.holdsStart()) {
       return Optional.of(Listing.of(JobViews.ASKS_SITES));
     }
     return wait.cause()
@@ -292,7 +294,7 @@ final class ActiveJob implements SiteGateway {
   /** Returns the kind of its {@link #cause}, if that is a wait. */
   Optional<JobView.Wait> waitKind() {
     return cause()
-        .filter(_ -> !starting && !wait.isHopeless())
+        .filter(_ -> (!starting || wait.holdsStart()) && !wait.isHopeless())
         .map(_ -> wait.isOptional() ? JobView.Wait.OPTIONAL : JobView.Wait.NEEDED);
   }
 

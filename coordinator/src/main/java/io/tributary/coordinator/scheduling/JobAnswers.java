@@ -38,6 +38,7 @@ final class JobAnswers {
   private final Map<SiteName, Integer> events = new HashMap<>();
   private final Set<SiteName> asked = new HashSet<>();
   private final Set<SiteName> failing = new HashSet<>();
+  private final Set<SiteName> repeating = new HashSet<>(); // by their last word to this process
 
   JobAnswers(JobRow job, Ledger ledger, Membership membership) {
     this.job = job;
@@ -128,6 +129,26 @@ final class JobAnswers {
     return true;
   }
 
+  /** Notes whether a site waits for a person's approval of a near repeat. */
+  void waitsForRepeat(SiteName site, boolean waits) {
+    if (waits) {
+      repeating.add(site);
+    } else {
+      repeating.remove(site);
+    }
+  }
+
+  /**
+   * Returns the connected sites that wait for the approval of a near repeat, with their reasons.
+   */
+  SortedMap<String, String> nearRepeats() {
+    SortedMap<String, String> reasons = new TreeMap<>();
+    repeating.stream()
+        .filter(membership::isConnected)
+        .forEach(site -> reasons.put(site.value(), of(site).reason()));
+    return reasons;
+  }
+
   /** Writes down which sites are unknown, so that a job that has failed for them still says so. */
   void keepStrangers() {
     for (SiteName site : candidates()) {
@@ -161,7 +182,8 @@ final class JobAnswers {
   /**
    * Returns the attendance of all usable sites, or that of the committee if it is worse.
    *
-   * @param opening whether a sum is being opened, for which a member need only be connected
+   * @param opening whether a sum is being opened, for which a member need only be connected, unless
+   *     it waits for an approval
    */
   Attendance attendance(SiteNeed need, boolean opening) {
     SortedMap<SiteName, Standing> sites = new TreeMap<>();
@@ -171,7 +193,10 @@ final class JobAnswers {
     Attendance all =
         new Attendance(sites, need.sites(), !named.isEmpty() || membership.isComplete());
     SortedMap<SiteName, Standing> members = new TreeMap<>();
-    need.members().forEach(site -> members.put(site, opening ? presence(site) : standing(site)));
+    need.members()
+        .forEach(site ->
+            members.put(
+                site, opening && !repeating.contains(site) ? presence(site) : standing(site)));
     Attendance committee = new Attendance(members, need.membersNeeded(), true);
     return committee.outlook().compareTo(all.outlook()) > 0 ? committee : all;
   }

@@ -150,10 +150,15 @@ final class JobConsent {
           case VERDICT_REFUSES, VERDICT_UNSPECIFIED, UNRECOGNIZED -> AnswerRow.Kind.DECLINED;
         };
     solveWait.answered(site, answer.getGoesOnWithout());
+    boolean heldTotal = answers.nearRepeats().containsKey(site.value());
+    answers.waitsForRepeat(site, kind == AnswerRow.Kind.UNDECIDED && answer.getNearRepeat());
     objected |= kind != AnswerRow.Kind.ACCEPTED;
     take(
         new AnswerRow(
             site, kind, kind == AnswerRow.Kind.ACCEPTED ? "" : OneLine.of(answer.getReason())));
+    if (heldTotal && kind == AnswerRow.Kind.ACCEPTED) {
+      runner.inbox().memberConnected(site); // an opening asks it again
+    }
   }
 
   /**

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.job.ValidationJob;
@@ -35,7 +34,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Checks submitted jobs, and writes them into the queue. Confined to the owner's thread. */
 record JobIntake(
@@ -113,30 +111,9 @@ record JobIntake(
         ports.clock().instant());
   }
 
-  /** Stops a masked run, and queues the plan that it had replaced under the same name. */
-  JobRow replaceByUnmasked(JobRow masked, String reason) {
-    StoredPlans stored = new StoredPlans(home);
-    StoredPlans.Unmasked plan = stored.unmasked(masked).orElseThrow();
-    JobRow row = newRun(plan.spec());
-    stored.keep(row, stored.of(masked).with(row.spec()));
-    stored.keepStatedTimes(row, stored.statedTimes(masked));
-    PlanNote begunAgain =
-        PlanNote.of(
-            PlanNote.Kind.OTHER,
-            List.of(),
-            List.of(),
-            "The first run, %s, was stopped: %s.".formatted(masked.runId(), reason),
-            null);
-    stored.keepNotes(
-        row.runId(), Stream.concat(Stream.of(begunAgain), plan.notes().stream()).toList());
-    new JobHistories(ledger, home).keepStart(row);
-    ledger.replaceRun(masked.runId(), reason, row);
-    ledger.submitter(masked.runId()).ifPresent(name -> ledger.keepSubmitter(row.runId(), name));
-    moveFilesOf(ledger.job(masked.runId()).orElseThrow());
-    return row;
-  }
-
-  /** Gives a replaced run's files its new name, unless its successor has begun. */
+  /**
+   * Gives the files of a run that 0.5.0 has replaced its new name, unless its successor has begun.
+   */
   void moveFilesOf(JobRow replaced) {
     Path from = CoordinatorHome.job(home, replaced.spec().name()).root();
     Path to = CoordinatorHome.job(home, replaced.name()).root();

@@ -173,6 +173,7 @@ final class JobStatuses {
         job.siteWait().cause().isPresent() ? true : null,
         waits ? true : null,
         view.study(),
+        job.siteWait().waitsForRepeat() ? true : null,
         job.waitKind().orElse(null),
         reason.map(Listing::sites).orElse(view.sitesInReason()));
   }

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +45,8 @@ final class QueuedPlans {
     final Map<Plan.Ask, Answers> answers = new HashMap<>();
     boolean asks; // its newest plan has a question for the sites
     boolean awaitsLimits;
+    long uncountedSinceMillis = -1;
+    long askAgainMillis;
 
     Set<StartWait.Clock> over() {
       return clocks.entrySet().stream()
@@ -129,6 +132,9 @@ final class QueuedPlans {
     if (soFar.answers.size() < soFar.asked.size()) {
       return Optional.empty();
     }
+    if (job.hasOpenRate() && awaitsCounts(row, soFar)) {
+      return Optional.empty();
+    }
     soFar.awaitsLimits = survey.awaitsLimits();
     if (soFar.awaitsLimits) {
       return stays(row, JobViews.ASKS_SITES);
@@ -159,6 +165,36 @@ final class QueuedPlans {
         plan instanceof Plan.Ask question
             ? ask(soFar, question)
             : await(row, job, soFar, (Plan.Wait) plan));
+  }
+
+  /** A rate that is fitted to some of the records adds too much noise, so sites are asked again. */
+  private boolean awaitsCounts(JobRow row, Pending soFar) {
+    long now = timer.nowMillis();
+    List<String> uncounted =
+        soFar.answers.values().stream()
+            .flatMap(each -> each.uncounted().stream())
+            .distinct()
+            .sorted()
+            .toList();
+    if (uncounted.isEmpty()) {
+      return now < soFar.askAgainMillis;
+    } else if (soFar.uncountedSinceMillis < 0) {
+      soFar.uncountedSinceMillis = now;
+    }
+    long waited = now - soFar.uncountedSinceMillis;
+    if (waited >= row.spec().round().startWaitMillis()) {
+      return false;
+    }
+    soFar.asked.clear();
+    soFar.answers.clear();
+    soFar.askAgainMillis = now + Math.clamp(waited / 4, 1_000, 60_000);
+    Runnable unusedCancel = timer.schedule(soFar.askAgainMillis, lookAgain);
+    var unused =
+        stays(
+            row,
+            "waits for the number of records at %s, on which its noise depends"
+                .formatted(Attendance.names(uncounted)));
+    return true;
   }
 
   private Optional<JobRow> stays(JobRow row, String reason) {

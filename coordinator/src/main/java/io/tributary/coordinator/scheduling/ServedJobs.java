@@ -423,9 +423,6 @@ public final class ServedJobs implements Jobs {
     if (ShownState.of(summary.orElseThrow().outcome()) == ShownState.PAUSED) {
       if (wish.filter(Asked::stop).isPresent()) { // it came while the pause was under way
         end(job.row());
-      } else if (wish.isEmpty() && job.siteWait().replacement().isPresent()) {
-        replace(job.row(), job.siteWait().replacement().get());
-        return;
       } else if (job.siteWait().failure().isPresent()) {
         strand(job, job.siteWait().failure().get());
       } else if (job.runner().pausedAs() == JobState.STRANDED) { // out of time
@@ -458,27 +455,6 @@ public final class ServedJobs implements Jobs {
     wish.ifPresent(waiting -> waiting.answer().complete(now));
     startQueued();
     answerIdle();
-  }
-
-  /** Sites get no farewell, which would end those that run until their job is done. */
-  private void replace(JobRow masked, String why) {
-    JobRow next;
-    try {
-      next = intake.replaceByUnmasked(masked, why);
-    } catch (UserErrorException e) { // its files, as in takeUp
-      fail(e);
-      return;
-    }
-    LOG.warn("job={} {}", next.name(), why);
-    Optional.ofNullable(ends.remove(masked.runId())).ifPresent(end -> ends.put(next.runId(), end));
-    statuses.replaced(masked);
-    announce(row(masked.runId()));
-    clearAway(row(masked.runId()));
-    if (suspending) {
-      answerIdle();
-    } else {
-      leaveQueue(next); // it was planned with the masked one
-    }
   }
 
   /** A job fails for lack of sites. All its work stays, here and at the sites. */

@@ -67,6 +67,7 @@ final class SiteWait {
   private boolean settled; // the job is about to end
   private @Nullable Hold hold;
   private Optional<Listing> heldFor = Optional.empty();
+  private boolean beforeStart;
   private boolean lacksSites;
   private boolean stepsAside;
   private final Set<SiteName> told = new HashSet<>(); // named since the job began to wait
@@ -134,7 +135,8 @@ final class SiteWait {
     boolean postponed = attendance.count(Kind.POSTPONED) > 0;
     notice.runWhile(lacksSites, NOTICE_MILLIS);
     lookAtHold();
-    stepsAside = heldFor.isPresent() || (lacksSites && (postponed || notice.isOver()));
+    stepsAside =
+        heldFor.isPresent() || holdsStart() || (lacksSites && (postponed || notice.isOver()));
     if (outlook == Outlook.WAITS && notice.isOver()) {
       tellOperator();
     } else {
@@ -163,6 +165,23 @@ final class SiteWait {
           .startWithout(
               rules.cohort() - attendance.count(Kind.READY) - attendance.count(Kind.ASKED));
     }
+  }
+
+  /** Lets a job that has not begun wait until its near repeats are approved. */
+  void beforeStart(boolean before) {
+    beforeStart = before;
+  }
+
+  /** A start without such a site would make every other site approve its absence. */
+  boolean holdsStart() {
+    return beforeStart && !answers.nearRepeats().isEmpty();
+  }
+
+  /** Whether only a person's approval of a near repeat lets the job go on. */
+  boolean waitsForRepeat() {
+    return holdsStart()
+        || !solveWait.question().isEmpty()
+        || (lacksSites && !answers.nearRepeats().isEmpty());
   }
 
   private Outlook outlook() {
@@ -210,6 +229,7 @@ final class SiteWait {
    * that it needs.
    */
   void goOnWithoutOthers() {
+    beforeStart = false;
     if (!lacksSites) {
       needed.waive();
     }
@@ -322,11 +342,15 @@ final class SiteWait {
     return (lacksSites || heldFor.isPresent())
         && runner.sites().onlyWaits()
         && (!runner.sites().isOpening()
+            || attendance.count(Kind.POSTPONED) > 0
             || (waitsForEver() && job.spec().round().openingMillis() == null));
   }
 
   /** Whom the job waits for, if it does. */
   Optional<Listing> cause() {
+    if (holdsStart()) {
+      return Optional.of(Attendance.listing(answers.nearRepeats()).after("waits for "));
+    }
     if (lacksSites) {
       return Optional.of(
           outlook() == Outlook.FAILS

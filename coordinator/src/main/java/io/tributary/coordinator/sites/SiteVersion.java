@@ -1,6 +1,7 @@
 package io.tributary.coordinator.sites;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.wire.Caller;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,14 @@ public record SiteVersion(List<String> capabilities) {
               Caller.MASKED_SUMS,
               JobSpec::masksUpdates,
               "its client masks no updates: it must upgrade to masked-sums/1"),
+          new Need(
+              Caller.POOLED_JOBS,
+              job ->
+                  job.masksUpdates()
+                      && job.privacy().leastCell() != null
+                      && job.method() != Method.POOLED_TABLE,
+              "its client applies privacy.least-cell only to a table's linear model: it must upgrade to "
+                  + Caller.POOLED_JOBS),
           new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,

@@ -37,7 +37,6 @@ import org.slf4j.LoggerFactory;
  *   RUN.open       the keys that it leaves to the coordinator, one on each line
  *   RUN.times      the times that it states although they equal a default
  *   RUN.plan       the notes of its plan
- *   RUN.unmasked   its {@link Unmasked} plan
  *   RUN.json       up to 0.5.0: the submitted job with its open keys, and older variants as patches
  *   RUN.txt        up to 0.3.0: the note of its plan
  * </pre>
@@ -45,21 +44,8 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 public final class StoredPlans {
   private static final int PLAN_FORMAT = 1;
-  private static final int UNMASKED_FORMAT = 1;
 
   record StoredPlan(int format, List<PlanNote> notes) {}
-
-  /**
-   * How a job would have run if its plan had not added secure aggregation.
-   *
-   * @param job as JSON
-   * @param sites those that would have taken part
-   */
-  public record Unmasked(int format, String job, List<String> sites, List<PlanNote> notes) {
-    public JobSpec spec() {
-      return JobSpec.fromJson(job.getBytes(StandardCharsets.UTF_8));
-    }
-  }
 
   private final Path directory;
 
@@ -188,33 +174,6 @@ public final class StoredPlans {
         .or(() ->
             read(runId + ".txt").map(text -> untyped(new String(text, StandardCharsets.UTF_8))))
         .orElse(List.of());
-  }
-
-  public void keepUnmasked(String runId, JobSpec job, List<String> sites, List<PlanNote> notes) {
-    Unmasked plan =
-        new Unmasked(
-            UNMASKED_FORMAT, new String(job.toJson(), StandardCharsets.UTF_8), sites, notes);
-    write(runId + ".unmasked", Json.of(plan).getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** A job can do without this plan, so a damaged file only warns. */
-  public Optional<Unmasked> unmasked(JobRow row) {
-    String name = row.runId() + ".unmasked";
-    try {
-      Optional<byte[]> json = read(name);
-      Unmasked plan = json.isEmpty() ? null : Json.MAPPER.readValue(json.get(), Unmasked.class);
-      return Optional.ofNullable(plan)
-          .filter(any ->
-              any.format() == UNMASKED_FORMAT
-                  && any.job() != null
-                  && any.sites() != null
-                  && any.notes() != null)
-          .filter(any -> any.spec().name().equals(row.name()));
-    } catch (IOException | UserErrorException e) {
-      LoggerFactory.getLogger(StoredPlans.class)
-          .warn("{} cannot be read: {}", directory.resolve(name), OneLine.of(e));
-      return Optional.empty();
-    }
   }
 
   private static List<PlanNote> parseNotes(byte[] json) {

@@ -16,11 +16,13 @@ import io.tributary.certs.CertificateAuthority;
 import io.tributary.common.history.PlanNote;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.KebabCase;
+import io.tributary.common.program.JointSteps;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.ReceiptSigner;
 import io.tributary.common.stated.JobMethod;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.stated.TrainedTable;
+import io.tributary.common.store.Json;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.CheckRequest;
@@ -147,6 +149,41 @@ class PlanPreviewTest {
     for (Manner open : List.of(ABSENT, SILENT, STEWARD)) {
       assertThat(plan(job, WILLING, open).outcome()).isEqualTo(PlanView.Outcome.WAIT);
     }
+  }
+
+  @Test
+  void anOpenJobNeedsTwoSitesUnlessThereIsOnlyOne() throws IOException {
+    PlanView alone = plan("model: {from: a}", WILLING, UNFIT, UNFIT, UNFIT);
+    assertThat(Json.fields(alone).get("refusal"))
+        .asString()
+        .contains("quorum of 2 without b, c, d");
+    assertThat(Json.fields(plan("model: {from: a}", WILLING)))
+        .containsEntry("quorum", 1)
+        .containsEntry("outcome", "run")
+        .doesNotContainKey("refusal");
+
+    PlanView two = plan("model: {from: a}", WILLING, WILLING, UNFIT, UNFIT);
+    assertThat(two.quorum()).isEqualTo(2);
+    assertThat(two.declining()).containsOnlyKeys("c", "d");
+  }
+
+  @Test
+  void sitesThatAreNotEnrolledYetHaveNotRefused() throws IOException {
+    assertThat(plan(ScriptedSites.TABLE + ", round: {cohort: 3}", WILLING).outcome())
+        .isEqualTo(PlanView.Outcome.WAIT);
+    assertThat(plan(ScriptedSites.TABLE + ", sites: [a, z]", WILLING).outcome())
+        .isEqualTo(PlanView.Outcome.WAIT);
+  }
+
+  @Test
+  void theSampleRateWaitsForTheCountsOfSitesThatStillRead() throws IOException {
+    plan("model: {from: a}" + ScriptedSites.PRIVATE, WILLING, Manner.READS, Manner.READS);
+    String run = sites.submit().runId();
+    sites.timer.advance(120_000);
+    assertThat(sites.ledger.job(run).orElseThrow().reason()).contains("number of records at b, c");
+    sites.timer.advance(240_000);
+    JobSpec job = sites.ledger.job(run).orElseThrow().spec();
+    assertThat(job.local().sampleRate()).isEqualTo(JointSteps.rateFor(job, 30_000)).isLessThan(1);
   }
 
   @Test

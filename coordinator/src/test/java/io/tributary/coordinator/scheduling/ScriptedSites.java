@@ -2,6 +2,7 @@ package io.tributary.coordinator.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.Requirement;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.HeadRules;
@@ -78,7 +79,9 @@ public final class ScriptedSites {
     LEFT_WANTING_MASKS,
     /** It requires masks, and tells its limits only after a while. */
     SLOW_WANTING_MASKS,
-    WANTS_NOISE;
+    WANTS_NOISE,
+    /** It reads its data for five minutes. */
+    READS;
 
     boolean wantsMasks() {
       return this == WANTS_MASKS || this == LEFT_WANTING_MASKS || this == SLOW_WANTING_MASKS;
@@ -86,6 +89,7 @@ public final class ScriptedSites {
   }
 
   public final FakeTimer timer = new FakeTimer();
+  private final long bornMillis = timer.nowMillis();
   public final MemoryLedger ledger = new MemoryLedger();
   final List<CheckRequest> requests = new ArrayList<>();
   final CoordinatorCore core;
@@ -235,6 +239,8 @@ public final class ScriptedSites {
       answer.setReason("not in policy.analyses").setObstacle(Obstacle.OBSTACLE_LIMIT);
     } else if (manner == Manner.LIMITED && asked.rounds() > 8) {
       answer.setReason("over policy.max-rounds").setObstacle(Obstacle.OBSTACLE_LIMIT);
+    } else if (manner == Manner.READS && timer.nowMillis() - bornMillis < 300_000) {
+      answer.setReason("it is still reading").setObstacle(Obstacle.OBSTACLE_PASSING);
     } else if (manner == Manner.STEWARD) {
       answer
           .setReason("its steward has not decided yet")
@@ -244,6 +250,8 @@ public final class ScriptedSites {
       answer.setReason("not in policy.jobs").setObstacle(Obstacle.OBSTACLE_LIMIT);
     } else if (asked.model().base() != null && !asked.protectsRecords()) {
       answer.setRoughExamples(manner == Manner.LARGE ? 1 << 20 : 0);
+    } else if (asked.method() == Method.JOINT_STEPS) {
+      answer.setUsableRows(10_000);
     }
     return Envelope.newBuilder().setCheckAnswer(answer).build();
   }

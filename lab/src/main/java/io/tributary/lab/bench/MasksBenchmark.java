@@ -10,6 +10,7 @@ import io.tributary.common.algorithm.MaskFormat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.masks.MaskKey;
 import io.tributary.common.masks.MaskedRound;
@@ -123,7 +124,8 @@ public final class MasksBenchmark {
     Map<String, byte[]> texts = new TreeMap<>();
     IntStream.range(0, clients).forEach(i -> texts.put("site-%03d".formatted(i), new byte[] {'x'}));
     FederationHome home =
-        FederationHome.create(directory, plain, texts, LoopbackPort.free(), Clock.systemUTC());
+        FederationHome.create(directory, plain, texts, LoopbackPort.free(), Clock.systemUTC())
+            .requiring(Requirement.NOTHING);
     List<String> members =
         home.sites()
             .subList(

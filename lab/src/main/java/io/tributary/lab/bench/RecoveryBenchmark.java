@@ -5,6 +5,7 @@ import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.store.Sha256;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.simulation.FederationHome;
@@ -73,7 +74,8 @@ public final class RecoveryBenchmark {
     }
     texts.put(SILENT, text());
     FederationHome home =
-        FederationHome.create(directory, job, texts, LoopbackPort.free(), Clock.systemUTC());
+        FederationHome.create(directory, job, texts, LoopbackPort.free(), Clock.systemUTC())
+            .requiring(Requirement.NOTHING);
     List<ClientAgent> agents = new ArrayList<>();
     try (LocalFederation federation = new LocalFederation(home, launcher)) {
       federation.startCoordinator();

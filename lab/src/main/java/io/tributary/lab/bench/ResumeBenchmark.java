@@ -4,6 +4,7 @@ import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
@@ -67,11 +68,12 @@ public final class ResumeBenchmark {
     int port = LoopbackPort.free();
     FederationHome home =
         FederationHome.create(
-            directory,
-            job,
-            Map.of(SITE, "nobody reads this".getBytes(StandardCharsets.UTF_8)),
-            port,
-            Clock.systemUTC());
+                directory,
+                job,
+                Map.of(SITE, "nobody reads this".getBytes(StandardCharsets.UTF_8)),
+                port,
+                Clock.systemUTC())
+            .requiring(Requirement.NOTHING);
     long started = System.nanoTime();
     try (FaultyLink link = FaultyLink.to(port);
         CoordinatorServer coordinator =

@@ -11,6 +11,7 @@ import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.scores.RightAnswers;
@@ -139,13 +140,14 @@ public final class JobComparison {
     try (FaultyLink link = FaultyLink.to(port)) {
       FederationHome home =
           FederationHome.createWith(
-              out == null
-                  ? Files.createTempDirectory(directory, "job").resolve("ours")
-                  : out.toAbsolutePath(),
-              job,
-              data,
-              link.port(),
-              Clock.systemUTC());
+                  out == null
+                      ? Files.createTempDirectory(directory, "job").resolve("ours")
+                      : out.toAbsolutePath(),
+                  job,
+                  data,
+                  link.port(),
+                  Clock.systemUTC())
+              .requiring(Requirement.NOTHING);
       for (var site : home.sites()) {
         ObjectNode keys = ConfigReader.readYaml(home.siteConfig(site), ObjectNode.class);
         keys.withObjectProperty("training").put("precision", precision.toString());

@@ -7,6 +7,7 @@ import io.tributary.common.algorithm.Sgd;
 import io.tributary.common.algorithm.WeightedMean;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.PemFiles;
@@ -230,7 +231,9 @@ public final class SwarmBenchmark {
     Map<String, byte[]> texts = new LinkedHashMap<>();
     byte[] text = "nobody reads this".getBytes(StandardCharsets.UTF_8);
     names.forEach(name -> texts.put(name.value(), text));
-    FederationHome home = FederationHome.create(directory, job, texts, port, Clock.systemUTC());
+    FederationHome home =
+        FederationHome.create(directory, job, texts, port, Clock.systemUTC())
+            .requiring(Requirement.NOTHING);
     // Every process here waits for the same few processors: a site that does is not gone.
     Files.writeString(
         home.coordinatorConfig(),

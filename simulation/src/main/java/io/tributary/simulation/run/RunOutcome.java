@@ -50,7 +50,8 @@ public record RunOutcome(
     Map<String, List<String>> refusals,
     List<String> warnings,
     @Nullable ModelComparison comparison,
-    @Nullable JobDetails externalValidation) {
+    @Nullable JobDetails externalValidation,
+    RealSites realSites) {
   /** How the finished model does on the test set. */
   public record OnTest(
       @Nullable Double loss, @Nullable Scores scores, @Nullable RightAnswers rightAnswers) {
@@ -67,6 +68,7 @@ public record RunOutcome(
     }
     backend().ifPresent(backend -> json.put("backend", backend));
     history().ifPresent(known -> json.put("modelHistory", known.fields()));
+    json.put("takenBySitesRequiring", realSites.taking().stream().map(Object::toString).toList());
     if (comparison != null) {
       json.put("comparison", comparison.fields());
     }

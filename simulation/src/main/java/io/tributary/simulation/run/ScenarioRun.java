@@ -59,7 +59,7 @@ public final class ScenarioRun {
   private final RunListener listener;
   private final ScenarioData data;
   private final List<String> warnings = new ArrayList<>();
-  private Optional<StatedJob> written = Optional.empty(); // once the job is resolved
+  private Optional<Submission> written = Optional.empty(); // once the job is resolved
 
   public ScenarioRun(Scenario scenario, Path job, RunListener listener) {
     this.scenario = scenario;
@@ -190,7 +190,7 @@ public final class ScenarioRun {
       ModelConfig start = new ModelDirectory(scenario.initialWeights).description().config();
       submission = submission.with(SiteValues.asIn(start, submission.job()));
     }
-    written = submission.stated();
+    written = Optional.of(submission);
     JobSpec stated = submission.job();
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
@@ -256,7 +256,8 @@ public final class ScenarioRun {
       Workers.requireRoom(options.job(), options.workers());
     }
 
-    JobMethod.warnings(written.orElseThrow(), options.job(), options.terms().notes())
+    Optional<StatedJob> keys = written.flatMap(Submission::stated);
+    JobMethod.warnings(keys.orElseThrow(), options.job(), options.terms().notes())
         .forEach(this::warn);
     Optional.ofNullable(options.initialWeights())
         .map(ModelDirectory::new)
@@ -266,7 +267,7 @@ public final class ScenarioRun {
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulatedValidation validation =
         options.job().validationSites() == null ? null : new SimulatedValidation(options);
-    SimulationResult result = Simulation.run(options, listener.begins(options), cluster, written);
+    SimulationResult result = Simulation.run(options, listener.begins(options), cluster, keys);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
     if (result.isCompleted() && options.job().hasOwnModels()) {
@@ -294,7 +295,8 @@ public final class ScenarioRun {
             ? BaselineRuns.compare(
                 options, model, test == null ? null : test.records(), listener.scoring())
             : null,
-        validation != null && result.isCompleted() ? validation.run(model) : null);
+        validation != null && result.isCompleted() ? validation.run(model) : null,
+        RealSites.of(written.orElseThrow()));
   }
 
   private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test, int workers) {

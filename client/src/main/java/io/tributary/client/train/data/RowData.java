@@ -198,6 +198,15 @@ public class RowData extends Dataset {
                 : table().patient(examples.trainingRow(index)));
   }
 
+  /** Returns the record of each row of the {@link #split}'s training set. */
+  final int[] trainingRecords() {
+    TableExamples examples = examples();
+    int[] all = site.rows().toArray();
+    return IntStream.range(0, examples.training().count())
+        .map(index -> Arrays.binarySearch(all, examples.trainingRow(index)))
+        .toArray();
+  }
+
   @Override
   public ScoringSet validationSet() {
     return ScoringSet.OfRows.all(model(), split().heldOut());
