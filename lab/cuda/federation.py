@@ -54,6 +54,7 @@ class Federation(ExitStack[bool | None]):
             "coordinator": self.address,
             "tls": {"certificate": f"{keys}/site.pem", "key": f"{keys}/site-key.pem", "ca": f"{keys}/ca.pem"},
             "data": {"path": str(MESSAGES / f"{name}.csv"), "text": "text", "label": "topic"},
+            "policy": {"require": "nothing"},
             "training": {"precision": precision},
         }
         return self.start(name, settings, "client start", variables)

@@ -58,7 +58,8 @@ class Release:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.sites: list[str] = []
         # The cache is left out of the archive, as a user may delete it.
-        self.env = os.environ | {"TRIBUTARY_CACHE": str(scratch / "cache"), "TRIBUTARY_JAVA_OPTS": QUICK_START,
+        self.env = os.environ | {"TRIBUTARY_REQUIRE": "nothing",
+                                 "TRIBUTARY_CACHE": str(scratch / "cache"), "TRIBUTARY_JAVA_OPTS": QUICK_START,
                                  "TRIBUTARY_THREADS": "1", "OMP_NUM_THREADS": "1", "HF_HUB_OFFLINE": "1"}
         self.warm = subprocess.Popen(
             ["java", QUICK_START, "-XX:+UseSerialGC", "-Djava.awt.headless=true", f"-Dtributary.dist={distribution}",

@@ -31,6 +31,7 @@ class Program:
         self.err.touch()
         self.background: list[subprocess.Popen[bytes]] = []
         self.env = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        self.env["TRIBUTARY_REQUIRE"] = "nothing"  # the upgrade step for the sites of guides up to 0.5.0
         self.env |= {"HF_HUB_OFFLINE": "1", "HF_HOME": str(scratch / "hub"), "HOME": str(scratch / "user"),
                      "TRIBUTARY_THREADS": "1", "TRIBUTARY_JAVA_OPTS": f"{QUICK_START} -Duser.home={scratch}/user"}
         self.env |= {"PATH": f"{install(distribution, scratch / 'venv')}:{self.env['PATH']}", "TRIBUTARY": self.launcher,

@@ -1,5 +1,6 @@
 # In the unpacked archive for linux-x86_64:  docker build -f deploy/Dockerfile -t tributary:0.6.0 .
 # The project builds and publishes no image: this file has never been run.
+# A site whose file has no policy.require takes it from -e TRIBUTARY_REQUIRE=..., or else requires differential privacy.
 FROM debian:12-slim
 RUN useradd --uid 10001 --create-home --home-dir /var/lib/tributary tributary
 # By name: keys that lie in this directory must not get into an image.

@@ -11,5 +11,6 @@ requirePostQuantum: false
 service: {type: LoadBalancer, port: 7443, annotations: {}} # of a coordinator
 dataClaim: "" # of a client: a PersistentVolumeClaim, which it sees as /data
 # Its client.yaml but for tls and home, such as
-#   {coordinator: {host: fed.example.org, port: 7443}, data: /data/patients.csv, policy: {columns: [age, disease]}}
+#   {coordinator: {host: fed.example.org, port: 7443}, data: /data/patients.csv, policy: {require: secure-aggregation}}
+# Without policy.require, the site takes only jobs with differential privacy.
 client: null

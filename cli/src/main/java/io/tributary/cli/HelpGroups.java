@@ -75,7 +75,9 @@ final class HelpGroups {
                   "--from-statistics --coordinator --identity --https-ca")),
           "client join",
           List.of(
-              new Group("The site", "--data --dir --steward --threads --trainers --new-root"),
+              new Group(
+                  "The site",
+                  "--data --require --person-column --dir --steward --threads --trainers --new-root"),
               new Group(
                   "Instead of starting the client as usual",
                   "--no-start --own-trainer --service --until-done"),

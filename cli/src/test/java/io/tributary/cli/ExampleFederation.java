@@ -72,7 +72,11 @@ abstract class ExampleFederation {
               .toList()) {
         Path copy = directory.resolve(file.subpath(3, file.getNameCount()));
         Files.createDirectories(copy.getParent());
-        Files.copy(file, copy);
+        if (file.toString().endsWith(".yaml")) { // a test states the policy that it is about
+          Files.writeString(copy, Files.readString(file).replaceAll("(?m)^policy:.*\n", ""));
+        } else {
+          Files.copy(file, copy);
+        }
       }
     }
   }

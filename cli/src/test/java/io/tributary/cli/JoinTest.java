@@ -13,7 +13,9 @@ import io.tributary.client.join.JoinListener;
 import io.tributary.client.join.JoinRequest;
 import io.tributary.client.join.Link;
 import io.tributary.client.join.SiteJoin;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.tls.Certificates;
 import io.tributary.common.tls.PemFiles;
 import io.tributary.common.tls.SiteName;
@@ -339,6 +341,25 @@ class JoinTest {
     SiteConfig site =
         SiteConfig.read(new SiteJoin(request, JoinListener.SILENT).join(invitation).file());
     assertThat(Link.of(site.coordinator().route(), site.tls()).failure()).isNull();
+  }
+
+  @Test
+  void aScriptStatesItsChoicesOrIsToldThatItMadeNone() throws IOException {
+    String north = invite("north") + " --dir ~north" + DATA;
+    assertThat(run(2, north + " --require masks")).contains("--require is 'masks'");
+    assertThat(run(0, north + " --require secure-aggregation --person-column id"))
+        .contains("This site requires secure-aggregation.");
+    SiteConfig site = SiteConfig.read(directory.resolve("north/client.yaml"));
+    assertThat(site.policy().require()).isEqualTo(Requirement.SECURE_AGGREGATION);
+    assertThat(site.data().person()).isEqualTo("id");
+    assertThat(run(3, north + " --require nothing")).contains("policy.require in");
+
+    assertThat(run(0, invite("south") + " --dir ~south" + DATA)).contains("not chosen");
+    assertThat(
+            ConfigReader.readYamlKeys(directory.resolve("south/client.yaml"))
+                .path("policy")
+                .has("require"))
+        .isFalse();
   }
 
   @Test

@@ -1,11 +1,13 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.images.SiteImages;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.task.DataFindings;
 import io.tributary.client.train.data.Datasets;
 import io.tributary.client.train.model.ModelTrainer;
@@ -15,6 +17,7 @@ import io.tributary.simulation.virtual.Partition;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -117,10 +120,25 @@ class PatientIdsTest {
     assertThat(Datasets.of(job, test).testSet("it", warning -> {}).records()).hasSize(3);
   }
 
+  private static void checkPrivately(JobSpec job, SiteData data) {
+    SpendAccount account = SpendAccount.inMemory(new byte[32], null, Clock.systemUTC());
+    account.check(null, 0, account.terms(job, () -> new ModelTrainer(null, data).records(job)));
+  }
+
   @Test
-  void dpSgdStillProtectsSingleImagesAndSaysSo() throws IOException {
-    SiteData data = site("all", 0, 40, PatientIdsTest::byFours);
+  void aPrivateJobIsDeclinedForImagesWithIdsButWithoutAColumnOfPatients() throws IOException {
     JobSpec job = job(0, "", ", " + DataKind.PRIVATE);
+    SiteData data = site("all", 0, 40, PatientIdsTest::byFours);
+    assertThatThrownBy(() -> checkPrivately(job, data))
+        .hasMessageContainingAll("a table with a column of patients", "`person: COLUMN`");
+    checkPrivately(job, site("without", 0, 40, n -> ""));
+  }
+
+  @Test
+  void aJobWithoutTheKeyProtectsSingleImagesAndSaysSo() throws IOException {
+    SiteData data = site("all", 0, 40, PatientIdsTest::byFours);
+    JobSpec job = job(0, ", patient-ids: false", ", " + DataKind.PRIVATE);
+    checkPrivately(job, data);
     assertThat(new ModelTrainer(null, data).records(job).records().count()).isEqualTo(40);
     assertThat(warnings(job, data)).contains("DP-SGD protects and splits single images");
   }

@@ -309,10 +309,6 @@ public record SiteConfig(
     /** Checks it. */
     public Admin {
       port = port == null ? 0 : port;
-      if (https != null && https.certificate() == null) {
-        throw new IllegalArgumentException(
-            "admin.https.certificate is missing: a site's own certificate cannot serve a page. State one of your organisation, with admin.https.key");
-      }
       Checks.range("admin.port", port, 0, 65_535);
       if (signOn != null) {
         SignOnChecks.atSite(signOn, port, https);
@@ -369,7 +365,13 @@ public record SiteConfig(
    * @param home state directory of this site alone
    */
   public static SiteConfig local(int port, Path certificates, Path home) {
+    return local(port, certificates, home, null);
+  }
+
+  /** The same with its {@code policy.require}; null for the default. */
+  public static SiteConfig local(int port, Path certificates, Path home, Requirement require) {
     return builder()
+        .require(require)
         .coordinator(new Coordinator("127.0.0.1", port, null))
         .tls(Tls.in(certificates))
         .home(home.toString())
@@ -481,12 +483,8 @@ public record SiteConfig(
     return SpendAccount.read(homePath(), budgets());
   }
 
-  /** The steward's decisions, if a policy asks for them. */
+  /** The jobs that this site knows, and the decisions on them. */
   public Approvals approvals() {
-    if (!offeredDatasets().hasSteward()) {
-      throw UserErrorException.usage(
-          "this site asks nobody before it takes a job: write `policy: {approval: steward}` into its file, and start it again");
-    }
     HomeLock.requireOwner(homePath());
     return new Approvals(new ApprovalFiles(homePath(), audit(Clock.systemUTC())));
   }
@@ -566,6 +564,7 @@ public record SiteConfig(
     private String home;
     private DataSource data;
     private SitePolicy policy;
+    private Requirement require;
     private ReconnectBounds reconnect;
     private SiteTraining training;
     private String tokenizer;
@@ -601,6 +600,12 @@ public record SiteConfig(
 
     public Builder policy(SitePolicy policy) {
       this.policy = policy;
+      return this;
+    }
+
+    /** Sets {@code policy.require}, unless the policy states it. */
+    public Builder require(Requirement require) {
+      this.require = require;
       return this;
     }
 
@@ -663,7 +668,9 @@ public record SiteConfig(
           tls,
           home,
           data,
-          policy,
+          require == null
+              ? policy
+              : Objects.requireNonNullElse(policy, SitePolicy.DEFAULT).orRequiring(require),
           reconnect,
           training,
           tokenizer,

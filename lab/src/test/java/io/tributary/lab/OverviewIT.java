@@ -233,6 +233,7 @@ class OverviewIT {
           Files.writeString(
               directory.resolve(site + ".yaml"),
               Files.readString(EXAMPLE.resolve("north.yaml"))
+                      .replaceAll("(?m)^policy:.*\n", "")
                       .replace("data: north.csv", "datasets: {visits: {path: north.csv}}")
                       .replace("north", site)
                       .replace("7443", "" + port)

@@ -97,7 +97,8 @@ class SingleSignOnIT {
   }
 
   private Path example(String name, String... changes) throws IOException {
-    String text = Files.readString(Path.of("../examples/patients", name));
+    String text =
+        Files.readString(Path.of("../examples/patients", name)).replaceAll("(?m)^policy:.*\n", "");
     for (int i = 0; i < changes.length; i += 2) {
       text = text.replace(changes[i], changes[i + 1]);
     }

@@ -56,39 +56,54 @@ public final class PrivateSteps {
 
   private static final int ROWS_AHEAD = 32;
 
-  /**
-   * The most reports of progress in a joint step, whose times show roughly how many records it has
-   * drawn.
-   */
+  /** The most places at which a joint step can be cancelled. */
   private static final int PARTS_OF_A_SUM = 16;
 
   private final JobSpec job;
   private final RecordModel model;
   private final int[][] records;
-  private final SecretStream outer;
+  private final SecretStream noise;
+  private final SecretStream sample;
   private final SecretStream inner;
   private final BiConsumer<Integer, RuntimeException> failures;
 
+  /** Draws a new sample. */
+  public PrivateSteps(
+      JobSpec job,
+      RecordModel model,
+      int[][] records,
+      BiConsumer<Integer, RuntimeException> failures) {
+    this(job, model, records, newKey(), failures);
+  }
+
   /**
-   * Draws the task's key.
+   * Draws the key of the task's noise, which is never saved.
    *
    * @param records the rows of each
+   * @param sampleKey decides which records are drawn; at most one result may leave under it
    * @param failures hears of a row whose computation has thrown; the task goes on
    */
   public PrivateSteps(
       JobSpec job,
       RecordModel model,
       int[][] records,
+      byte[] sampleKey,
       BiConsumer<Integer, RuntimeException> failures) {
     this.job = job;
     this.model = model;
     this.records = records;
     this.failures = failures;
+    this.sample = new SecretStream(sampleKey);
+    this.inner = new SecretStream(sampleKey);
+    byte[] key = newKey();
+    this.noise = new SecretStream(key);
+    Arrays.fill(key, (byte) 0);
+  }
+
+  public static byte[] newKey() {
     byte[] key = new byte[SecretStream.KEY_BYTES];
     new SecureRandom().nextBytes(key);
-    this.outer = new SecretStream(key);
-    this.inner = new SecretStream(key);
-    Arrays.fill(key, (byte) 0);
+    return key;
   }
 
   /**
@@ -107,7 +122,7 @@ public final class PrivateSteps {
     List<TensorSpec> trained = layout.trainableTensors();
     double expected = Math.min(local.batchSize(), records.length);
     int stepsPerTrial = Math.max(1, RECORDS_PER_TRIAL / local.batchSize());
-    // The key is never saved, so the steps after a restart get new batches and new noise.
+    // The steps after a restart get new noise.
     LoopCheckpoint checkpoint =
         new LoopCheckpoint(
             () -> List.of(local, learningRate, sigma, Arrays.deepHashCode(records)),
@@ -123,14 +138,14 @@ public final class PrivateSteps {
       if (step == done || step % stepsPerTrial == 0) {
         model.trial(true);
       }
-      for (int place : outer.at(step << 32).batch(records.length, local.batchSize())) {
+      for (int place : sample.at(step << 32).batch(records.length, local.batchSize())) {
         offer(step, place, sum);
       }
       model.flush(sum);
       int at = 0;
       for (TensorSpec tensor : trained) {
         for (int i = (int) tensor.offset(), end = (int) tensor.end(); i < end; i++) {
-          gradient[i] = (float) (sum.take(at++, outer) / expected);
+          gradient[i] = (float) (sum.take(at++, noise) / expected);
         }
       }
       update.apply(parameters, gradient);
@@ -160,7 +175,7 @@ public final class PrivateSteps {
         model.flush(sum);
         progress.accept(place);
       }
-      if (outer.draws(rate)) {
+      if (sample.draws(rate)) {
         offer(0, place, sum);
       }
     }
@@ -168,7 +183,7 @@ public final class PrivateSteps {
     model.trial(true);
     progress.accept(records.length);
     return IntStream.range(0, model.layout().trainableCount())
-        .mapToLong(at -> sum.takeWhole(at, outer))
+        .mapToLong(at -> sum.takeWhole(at, noise))
         .toArray();
   }
 
@@ -221,7 +236,7 @@ public final class PrivateSteps {
     }
     sums.shrink((double) new NoisyHeadProgram(job).upload().maxRecords() / records.length);
     return DoubleStream.concat(
-            Arrays.stream(sums.withNoise(sigma, outer)), Arrays.stream(references))
+            Arrays.stream(sums.withNoise(sigma, noise)), Arrays.stream(references))
         .toArray();
   }
 
@@ -293,7 +308,7 @@ public final class PrivateSteps {
     }
     checkpoint.delete();
     model.trial(false);
-    long loss = sum.get() + outer.gaussian(lossSpread(job, sigma));
+    long loss = sum.get() + noise.gaussian(lossSpread(job, sigma));
     if (scoreSigma == 0 || !model.ranks()) {
       return new long[] {loss, scoreSigma > 0 ? withNoise(scores.get(), scoreSigma) : 0};
     }
@@ -319,7 +334,7 @@ public final class PrivateSteps {
   }
 
   private long withNoise(long units, double sigma) {
-    return units + outer.gaussian((long) Math.ceil(sigma * (LOSS_UNITS + 1)));
+    return units + noise.gaussian((long) Math.ceil(sigma * (LOSS_UNITS + 1)));
   }
 
   /** The parameter of an evaluation's discrete Gaussian. */

@@ -406,9 +406,7 @@ public final class PrivacyCommand extends Noun {
                 statement.budget() == null
                     ? "This site has no budget: it also takes jobs without privacy, which no"
                         + " epsilon covers."
-                    : "Budget: "
-                        + statement.budget()
-                        + ". Jobs without privacy from before it was stated are not covered.");
+                    : "Budget: " + statement.budget() + ". Jobs without privacy are not covered.");
           });
     }
   }

@@ -101,12 +101,13 @@ final class DatasetTrainers {
       String dataset,
       boolean underPrivacy) {
     if (rules.kind() != TrainerRules.Kind.PROCESS) {
+      String person = config.data() == null ? null : config.data().person();
       return new NetworkTrainer(
           program,
           rules.kind().network(),
           underPrivacy
-              ? NumericTable.readWithBlanks(rules.data())
-              : NumericTable.read(rules.data()),
+              ? NumericTable.readWithBlanks(rules.data(), person)
+              : NumericTable.read(rules.data(), person),
           TrainingChoices.threadsOrAllCores(config.training()));
     }
     return new ProcessTrainer(

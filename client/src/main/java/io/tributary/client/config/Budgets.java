@@ -26,7 +26,9 @@ public record Budgets(@Nullable SiteBudget site, SiteDatasets datasets) {
   }
 
   public @Nullable SiteBudget covering(String dataset) {
-    return own(dataset).orElse(site == null && demandsNoise(dataset) ? SiteBudget.DEFAULT : site);
+    // Under secure aggregation too: else private jobs without end would average their noise away.
+    boolean protects = datasets.policyOf(dataset).require() != Requirement.NOTHING;
+    return own(dataset).orElse(site == null && protects ? SiteBudget.DEFAULT : site);
   }
 
   /** Whether a data set trains and evaluates only in private jobs. */

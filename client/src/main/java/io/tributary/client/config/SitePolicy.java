@@ -49,8 +49,8 @@ import java.util.Objects;
  * @param listNames whether the coordinator may list the names of data sets and columns; default
  *     false
  * @param sharedNoise whether jobs may rely on the noise of the trusted sites; default false
- * @param sendLabels whether the names of the labels that a job lacks leave without a steward;
- *     default false
+ * @param sendLabels whether the names of the labels that a job lacks leave without a steward, from
+ *     a site that requires nothing; default false
  */
 public record SitePolicy(
     Requirement require,

@@ -1,6 +1,5 @@
 package io.tributary.client.consent;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.analysis.ReleasePolicy;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.TrustedSites;
@@ -108,11 +107,6 @@ public final class PolicyChecks {
         .or(() -> objectionToUpdates(policy, job, job.rounds()));
   }
 
-  /** Returns the policy. */
-  public static SitePolicy asStated(SitePolicy policy, JsonNode keys) {
-    return policy;
-  }
-
   /** Whether {@code policy.models} rules the job out. */
   private static boolean lacksModel(SitePolicy policy, JobSpec job) {
     ExternalConfig external = job.model().external();
@@ -162,7 +156,7 @@ public final class PolicyChecks {
       return Optional.of(
           "privacy.shared-noise relies on other sites, and this site takes it only with policy.shared-noise: true and policy.trusted-sites");
     }
-    return RequiredProtection.objection(policy.require(), job);
+    return RequiredProtection.objection(policy, job);
   }
 
   /** Why this site will not do so many steps in one task, if so. */

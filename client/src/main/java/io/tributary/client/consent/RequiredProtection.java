@@ -1,8 +1,9 @@
 package io.tributary.client.consent;
 
+import io.tributary.client.config.SitePolicy;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
-import io.tributary.common.job.Requirement;
+import io.tributary.common.program.CountingProgram;
 import io.tributary.common.program.Release;
 import io.tributary.common.program.RoundProgram;
 import java.util.List;
@@ -17,12 +18,14 @@ import org.jspecify.annotations.NullMarked;
 final class RequiredProtection {
   private RequiredProtection() {}
 
-  static Optional<String> objection(Requirement require, JobSpec job) {
+  static Optional<String> objection(SitePolicy policy, JobSpec job) {
     RoundProgram program = RoundProgram.of(job);
-    return switch (require) {
+    return switch (policy.require()) {
       case NOTHING -> Optional.empty();
       case SECURE_AGGREGATION ->
-          hasNoise(program) || isMasked(program) ? Optional.empty() : Optional.of(needsMasks(job));
+          hasNoise(program) || (isMasked(program) && hidesSmallClasses(policy, job))
+              ? Optional.empty()
+              : Optional.of(needsMasks(policy, job));
       case DIFFERENTIAL_PRIVACY ->
           hasNoise(program) || isOpenedByItsOwnKey(program)
               ? Optional.empty()
@@ -52,15 +55,27 @@ final class RequiredProtection {
             && !showsSites(job));
   }
 
+  /** Masks do not hide the model, which can spell out a class of a few persons. */
+  private static boolean hidesSmallClasses(SitePolicy policy, JobSpec job) {
+    return !CountingProgram.learnsClasses(job)
+        || policy.leastCell() == 1
+        || (job.privacy().leastCell() != null && job.privacy().leastCell() >= policy.leastCell());
+  }
+
   private static boolean showsSites(JobSpec job) {
     return job.analysis() != null && job.analysis().showsSites();
   }
 
-  private static String needsMasks(JobSpec job) {
+  private static String needsMasks(SitePolicy policy, JobSpec job) {
+    String cell =
+        CountingProgram.learnsClasses(job) && policy.leastCell() > 1
+            ? ", least-cell: " + policy.leastCell()
+            : "";
     return "this site requires secure aggregation: %s, or let the site write `policy: {require: nothing}` into its file"
         .formatted(
             showsSites(job)
                 ? "leave out analysis.site-effects and analysis.by-site, which show its own sums"
-                : "add `privacy: {masked: true}` to the job, which then needs three sites");
+                : "add `privacy: {masked: true%s}` to the job, which then needs three sites"
+                    .formatted(cell));
   }
 }

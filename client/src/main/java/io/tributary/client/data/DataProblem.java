@@ -40,6 +40,8 @@ public record DataProblem(
     /** Exact sums leave out the classes of too few persons. */
     SMALL_CLASSES,
     ABSENT_CLASSES,
+    /** A private job's classes lack labels of the site. */
+    UNKNOWN_LABELS,
     UNSCORED_CLASSES,
     UNTRAINED_CLASSES,
     UNSEEN_VALUES,

@@ -24,6 +24,7 @@ public final class Records {
   public static final long NOBODY = 0;
 
   private final boolean persons;
+  private final boolean haveIds;
   private final long nameless;
   private final long[] names; // of each record
   private final int[] earlier; // equal records before it
@@ -42,6 +43,12 @@ public final class Records {
    * @param persons whether rows of one name are one record
    */
   public Records(long[] ofRows, boolean persons) {
+    this(ofRows, persons, false);
+  }
+
+  /** The same for images, whose files may name their patients. */
+  public Records(long[] ofRows, boolean persons, boolean haveIds) {
+    this.haveIds = haveIds;
     this.persons = persons;
     long[] sorted =
         LongStream.of(ofRows)
@@ -81,6 +88,11 @@ public final class Records {
   /** Whether a record is a person. */
   public boolean arePersons() {
     return persons;
+  }
+
+  /** Whether these are images with DICOM's Patient ID, by which no record is formed. */
+  public boolean haveIds() {
+    return haveIds;
   }
 
   /**

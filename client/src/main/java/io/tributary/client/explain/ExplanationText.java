@@ -111,12 +111,14 @@ record ExplanationText(UpdateExplanation leaving) {
       line(out, "  %s: %s", message.name(), String.join(", ", message.fields()));
     }
     if (sendsGradients()) {
-      line(
-          out,
-          "  (while it trains, TaskProgress counts through all records, whether they are drawn or not)");
+      line(out, "  (while it trains, TaskProgress comes each second, and counts nothing)");
     } else if (!leaving.tensors().isEmpty()) {
       line(
-          out, "  (while it trains, TaskProgress counts up to %,d steps)", leaving.stepsPerRound());
+          out,
+          leaving.privacy() == null
+              ? "  (while it trains, TaskProgress counts up to %,d steps)"
+              : "  (while it trains %,d steps, TaskProgress comes each second, and counts nothing)",
+          leaving.stepsPerRound());
       line(out, "  (the step count is set by: %s)", leaving.stepsOrigin());
     }
     line(out, "\nWhat never leaves:");

@@ -63,7 +63,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   private static final int THREADS_OF_OLDER_HOMES = 1;
 
   /** Each layout from 3 on only added to the one before, so such a home needs only this number. */
-  private static final String LAYOUT_VERSION = "tributary-site-7\n";
+  private static final String LAYOUT_VERSION = "tributary-site-8\n";
 
   /** Had no account; it is upgraded. */
   private static final String OLDER_LAYOUT = "tributary-site-2\n";

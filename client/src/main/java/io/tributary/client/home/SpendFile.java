@@ -159,6 +159,11 @@ public final class SpendFile {
       return judge(task, sigma, model, 0, 0).with(new Score(0, 0, null));
     }
 
+    /** Whether it pays for rounds whose guarantee rests on secret samples. */
+    public boolean samples() {
+      return rate != null && rate < 1;
+    }
+
     public boolean guesses() {
       return score != null && records == 0;
     }
@@ -202,6 +207,14 @@ public final class SpendFile {
   public record Sums(NoisySchedule schedule, double sigma, double ownSigma, Boolean totalsOnly) {}
 
   /**
+   * The samples of one task. They count as spent until a line pays for them.
+   *
+   * @param after how many sampled rounds the run's lines had before it
+   * @param key secret, in hexadecimal digits
+   */
+  public record Draw(long after, String key, double sigma, double rate, int steps) {}
+
+  /**
    * What a run was planned with at its first task.
    *
    * @param job digest of the job; another seed in the same run would put a record on both sides
@@ -213,6 +226,7 @@ public final class SpendFile {
    * @param source where that data set lay; null at a site that had no named ones
    * @param sums null without a noisy head
    * @param ownSigma what the site adds of a joint step's noise; null unless the sites share it
+   * @param draw the newest sample; null before the first
    */
   public record Plan(
       String job,
@@ -227,7 +241,8 @@ public final class SpendFile {
       String dataset,
       String source,
       Sums sums,
-      Double ownSigma) {
+      Double ownSigma,
+      Draw draw) {
     /** Returns the number of its rounds and exchanges. */
     public int length() {
       return sums == null ? rounds : sums.schedule().length();

@@ -219,6 +219,10 @@ public final class SitePage implements PageServer.Subject {
     if (asksSteward()) { // it stays in sight whichever tab is open
       sections.add(1, reviews.table());
     }
+    List<String> lacking = storage.account(site).lackingClasses().warnings();
+    if (!lacking.isEmpty()) {
+      sections.add(1, new Sheet.Prose("Labels that a private job lacks", Look.WARN, lacking));
+    }
     sections.addAll(FinishedSections.of(SiteHome.at(config.homePath())));
     sections.addAll(
         List.of(

@@ -59,7 +59,8 @@ public final class NoisePlan {
         job.dataset(),
         null,
         sums,
-        sums == null && Exchanges.shareNoise(job) ? new JobNoise(job).ownSigma(sigma) : null);
+        sums == null && Exchanges.shareNoise(job) ? new JobNoise(job).ownSigma(sigma) : null,
+        null);
   }
 
   /**

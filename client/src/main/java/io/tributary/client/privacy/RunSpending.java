@@ -1,6 +1,7 @@
 package io.tributary.client.privacy;
 
 import io.tributary.client.home.SpendFile;
+import io.tributary.client.home.SpendFile.Draw;
 import io.tributary.client.home.SpendFile.Line;
 import io.tributary.client.home.SpendFile.Plan;
 import io.tributary.common.config.Kinds;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The lines of one run, added up. */
@@ -24,6 +26,7 @@ final class RunSpending {
   @Nullable Line lastUpdate;
   long updates;
   long missing;
+  long sampled; // updates and missing rounds that have drawn samples
   double judging; // its cost at order 1
   int round; // the newest that is behind it
 
@@ -61,6 +64,9 @@ final class RunSpending {
       }
       default -> throw new IllegalArgumentException("a line is of kind " + line.kind());
     }
+    if (line.samples()) {
+      sampled += Objects.requireNonNullElse(line.rounds(), 1);
+    }
     if (line.round() != null && !line.kind().equals(Line.JUDGE)) {
       chargedThrough = Math.max(chargedThrough, line.round());
     }
@@ -72,6 +78,18 @@ final class RunSpending {
         .mapToDouble(each ->
             each.getValue() * Accountant.cost(each.getKey().rate(), each.getKey().sigma(), order))
         .sum();
+  }
+
+  /** Returns the draw that no line has paid for. */
+  Optional<Draw> openDraw() {
+    return Optional.ofNullable(plan).map(Plan::draw).filter(draw -> draw.after() == sampled);
+  }
+
+  /** What that costs. */
+  double drawn(int order) {
+    return openDraw()
+        .map(draw -> draw.steps() * Accountant.cost(draw.rate(), draw.sigma(), order))
+        .orElse(0.0);
   }
 
   /** What the training costs the budget. Noise that was shared in digits cannot be relied on. */
@@ -109,14 +127,14 @@ final class RunSpending {
 
   /** A record stands on one side in a run. */
   double spent(int order) {
-    return Math.max(charged(order), judging * order);
+    return Math.max(charged(order) + drawn(order), judging * order);
   }
 
   /** With so many more rounds of a plan, and the evaluations before and after them. */
   double with(Plan by, int rounds, int order) {
     long judgings = Math.max(0, Math.min(rounds + 1, by.evaluations() - evaluations()));
     return Math.max(
-        charged(order) + by.costOfLast(rounds, order),
+        charged(order) + Math.max(drawn(order), by.costOfLast(rounds, order)),
         judging * order + judgings * Accountant.cost(1, by.judgeSigma(), order));
   }
 
@@ -131,7 +149,13 @@ final class RunSpending {
 
   /** What is spent if no other site's noise can be relied on. */
   double spentWithoutTrust(int order) {
-    return Math.max(training(order) + savedBySharing(order), judging * order);
+    return Math.max(training(order) + savedBySharing(order) + drawnAlone(order), judging * order);
+  }
+
+  private double drawnAlone(int order) {
+    return plan != null && plan.ownSigma() != null && openDraw().isPresent()
+        ? Accountant.cost(plan.rate(), plan.ownSigma(), order)
+        : drawn(order);
   }
 
   private double savedBySharing(int order) {

@@ -9,6 +9,7 @@ import io.tributary.client.config.DatasetNames;
 import io.tributary.client.config.SiteBudget;
 import io.tributary.client.config.SiteTraining;
 import io.tributary.client.config.TrainingChoices;
+import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.home.SiteHome;
 import io.tributary.client.home.SpendFile;
@@ -27,6 +28,7 @@ import io.tributary.common.receipts.LogEntry;
 import io.tributary.common.store.HomeLock;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.TaskId;
+import io.tributary.training.PrivateSteps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -35,6 +37,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +77,7 @@ public final class SpendAccount {
   private final long openedNanos = System.nanoTime();
   private final Map<String, RunSpending> runs = new LinkedHashMap<>();
   private final Map<String, SpendFile.Lost> shown = new TreeMap<>(); // by run
+  private final LackingClasses lackingClasses = new LackingClasses();
   private final byte[] secret;
 
   /**
@@ -315,9 +319,46 @@ public final class SpendAccount {
     requireSteadyClock();
     RunSpending run = runs.getOrDefault(name, new RunSpending());
     if (!hasItsRoom(run)) {
+      if (run.plan == null) {
+        requirePersons(terms);
+      }
       Plan plan = run.plan == null ? plan(terms, "") : run.plan;
       requireRoom(run, plan, Math.min(plan.length(), Math.max(run.round, roundsBehind)));
+      compareClasses(name, terms);
     }
+  }
+
+  /**
+   * Refuses a new run in which the noise would hide one record of a person who may have many. Only
+   * the job, the site's file and the kind of its files decide that, and not who has how many.
+   */
+  private void requirePersons(PrivateTerms terms) {
+    JobSpec job = terms.job();
+    Records records = terms.data().records();
+    if (records.arePersons()) {
+      return;
+    } else if (budgets.datasets().sourceFor(job).map(DataSource::person).isPresent()) {
+      throw usage(
+          "this site's trainer does not read the column of data.person, so the noise would not hide a person: add that column to the trainer's file");
+    } else if (job.data().patientIds() != null && (!job.finetunesOnImages() || records.haveIds())) {
+      throw usage(
+          "by the job's data.patient-ids a person may have several records, and the noise would hide only one: %sadd `person: COLUMN` under `data` in the site's file, which a simulation takes as --config"
+              .formatted(
+                  job.finetunesOnImages() || job.data().image() != null
+                      ? "list the images in a table with a column of patients, and "
+                      : ""));
+    }
+  }
+
+  /** A simulation tells its user by itself. */
+  private void compareClasses(String name, PrivateTerms terms) {
+    if (file != null && name != null) {
+      lackingClasses.examine(name, terms);
+    }
+  }
+
+  public LackingClasses lackingClasses() {
+    return lackingClasses;
   }
 
   /** What is promised of a job, and what it costs, for people. */
@@ -434,6 +475,10 @@ public final class SpendAccount {
       throw usage("this run began here with another job: submit the job anew");
     }
     boolean isNew = run.plan == null;
+    if (isNew) {
+      requirePersons(terms);
+      compareClasses(task.runId(), terms);
+    }
     Plan plan = isNew ? plan(terms, job.hex()) : run.plan;
     long known = run.updates + run.missing;
     long lacking =
@@ -536,6 +581,27 @@ public final class SpendAccount {
     return plan;
   }
 
+  /**
+   * Charges the samples of an admitted round, durably, and returns their key. The run keeps that
+   * key until an update has left under it. So a task that is cancelled or killed costs nothing
+   * more, and nobody can have a site draw until a certain record is in.
+   */
+  public synchronized byte[] draw(TaskId task, double sigma, double rate, int steps)
+      throws IOException {
+    if (rate == 1) {
+      return PrivateSteps.newKey();
+    }
+    RunSpending run = run(task.runId());
+    String key =
+        run.openDraw()
+            .map(SpendFile.Draw::key)
+            .orElseGet(() -> HexFormat.of().formatHex(PrivateSteps.newKey()));
+    Plan plan =
+        Kinds.with(run.plan, "draw", new SpendFile.Draw(run.sampled, key, sigma, rate, steps));
+    keep(task.runId(), plan, plan.whole(), plan.heardMillis());
+    return HexFormat.of().parseHex(key);
+  }
+
   /** The noise of an exchange of a noisy head. */
   public synchronized SpendFile.Sums sumNoise(TaskId task, JobSpec job) {
     SpendFile.Sums sums = unanswered(task).nextSums();
@@ -607,7 +673,8 @@ public final class SpendAccount {
         run,
         order ->
             Math.max(
-                run.charged(order) + more.training(order), (run.judging + more.judging) * order))) {
+                run.charged(order) + more.training(order) + (line.samples() ? 0 : run.drawn(order)),
+                (run.judging + more.judging) * order))) {
       throw refused("this site's privacy budget is spent");
     }
   }
@@ -637,6 +704,7 @@ public final class SpendAccount {
 
   /** A run is over: its rounds to come are free again. */
   public synchronized void ended(String name) throws IOException {
+    lackingClasses.forget(name);
     if (runs.containsKey(name) && isUnderWay(run(name))) {
       keep(name, run(name).plan, false, 0);
     }
@@ -737,7 +805,8 @@ public final class SpendAccount {
             plan.dataset(),
             plan.source(),
             plan.sums(),
-            plan.ownSigma());
+            plan.ownSigma(),
+            plan.draw());
     if (file != null) {
       file.keep(name, heard);
     }

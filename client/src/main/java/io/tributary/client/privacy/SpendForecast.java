@@ -66,6 +66,14 @@ record SpendForecast(
             Accountant.epsilon(cost, now.delta()),
             Accountant.epsilon(
                 order -> promised.applyAsDouble(order) + cost.applyAsDouble(order), now.delta())));
+    if (plan.rate() < 1 && sampledSteps(plan) > 0) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "This job's epsilon relies on secret samples. If the time of its tasks shows when a record is drawn, it is %.2f; without sampling it is %.2f.",
+              epsilonAt(terms, plan, order -> costOfKnownDraw(plan, order)),
+              epsilonAt(terms, plan, order -> Accountant.cost(1, plan.sigma(), order))));
+    }
     lines.add(
         terms.validates()
             ? String.format(
@@ -145,5 +153,30 @@ record SpendForecast(
           "The split is drawn when the site first starts: counts and noise will differ a little.");
     }
     return lines;
+  }
+
+  private static double sampledSteps(Plan plan) {
+    return (double) plan.steps()
+        * (plan.sums() == null ? plan.rounds() : plan.sums().schedule().adapterRounds());
+  }
+
+  /** Returns the epsilon of the training if each sampled step had this cost. */
+  private static double epsilonAt(PrivateTerms terms, Plan plan, IntToDoubleFunction ofStep) {
+    return Accountant.epsilon(
+        order ->
+            plan.costOfLast(plan.length(), order)
+                + sampledSteps(plan)
+                    * (ofStep.applyAsDouble(order)
+                        - Accountant.cost(plan.rate(), plan.sigma(), order)),
+        terms.job().privacy().delta());
+  }
+
+  /**
+   * The Rényi cost of a step that is a plain Gaussian with the chance q, and else tells nothing.
+   */
+  private static double costOfKnownDraw(Plan plan, int order) {
+    double whole = Accountant.cost(1, plan.sigma(), order);
+    double q = plan.rate();
+    return whole + Math.log(q + (1 - q) * Math.exp(-(order - 1) * whole)) / (order - 1);
   }
 }

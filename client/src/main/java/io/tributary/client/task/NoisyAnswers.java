@@ -9,7 +9,9 @@ import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.terms.TaskOrder;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskControl;
+import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.NoisyHeadSums;
 import io.tributary.common.head.NoisyUpload;
@@ -31,13 +33,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.DoubleStream;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A site's answers in a private job. Each takes its noise from the account, and is charged there
- * before it leaves.
+ * A site's answers in a private job. Each takes its sample and its noise from the account, and is
+ * charged there before it leaves.
  */
 @NullMarked
 final class NoisyAnswers {
+  private static final Logger LOG = LoggerFactory.getLogger(NoisyAnswers.class);
+
   private final SiteName site;
   private final ClientStorage storage;
   private final CrashPoint crash;
@@ -54,8 +60,10 @@ final class NoisyAnswers {
   Unpaid<float[]> update(TaskOrder order, float[] weights, TaskControl control) {
     PrivateTerms terms = order.terms().privacy();
     double sigma = storage.account(site).noise(order.id(), terms);
+    byte[] sample = draw(order, sigma, terms.rate(), terms.job().local().steps());
     double[] noisy =
-        new PrivateWork(order.id().round(), order.stage(), sigma, 0).run(terms, weights, control);
+        new PrivateWork(order.id().round(), order.stage(), sigma, 0)
+            .train(terms, weights, sample, control);
     float[] delta = new float[noisy.length];
     for (int i = 0; i < delta.length; i++) {
       delta[i] = (float) noisy[i];
@@ -76,8 +84,10 @@ final class NoisyAnswers {
     PrivateTerms terms = order.terms().privacy();
     SpendFile.Plan plan = storage.account(site).jointStep(order.id(), terms.job());
     double own = Objects.requireNonNullElse(plan.ownSigma(), plan.sigma());
+    byte[] sample = draw(order, plan.sigma(), plan.rate(), 1);
     double[] noisy =
-        new PrivateWork(order.id().round(), order.stage(), own, 0).run(terms, weights, control);
+        new PrivateWork(order.id().round(), order.stage(), own, 0)
+            .train(terms, weights, sample, control);
     return new Unpaid<>(
         DoubleStream.of(noisy).mapToLong(whole -> (long) whole).toArray(),
         update ->
@@ -204,6 +214,16 @@ final class NoisyAnswers {
     }
     float[] head = Exchanges.layer(job).read(weights);
     return NoisySum.squares(head, 0, head.length) == 0;
+  }
+
+  private byte[] draw(TaskOrder order, double sigma, double rate, int steps) {
+    try {
+      return storage.account(site).draw(order.id(), sigma, rate, steps);
+    } catch (IOException e) {
+      LOG.error("task={} cannot write the spend file: {}", order.id(), e.toString());
+      throw new TaskRefusedException(
+          "this site cannot write its spend file", Outlook.PASSING.cause(e));
+    }
   }
 
   private void charge(SpendFile.Line line) throws IOException {

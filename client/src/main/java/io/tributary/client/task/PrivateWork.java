@@ -44,8 +44,23 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
         : runHere(terms, weights, control);
   }
 
+  /** Trains on the sample of this key. No coordinator can time a simulated site. */
+  double[] train(PrivateTerms terms, float[] weights, byte[] sampleKey, TaskControl control) {
+    if (terms.data().model() instanceof Delegate) {
+      return run(terms, weights, control);
+    }
+    try (ClockedProgress clocked = new ClockedProgress(control)) {
+      return runHere(terms, weights, sampleKey, clocked);
+    }
+  }
+
   /** Returns an update, a sum of gradients, a head's sums, or the sums of losses and scores. */
   public double[] runHere(PrivateTerms terms, float[] weights, TaskControl control) {
+    return runHere(terms, weights, PrivateSteps.newKey(), control);
+  }
+
+  private double[] runHere(
+      PrivateTerms terms, float[] weights, byte[] sampleKey, TaskControl control) {
     JobSpec job = terms.job();
     int[][] records = stage == null ? terms.split().heldOut() : terms.split().training();
     long total =
@@ -72,7 +87,7 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
                 result.set(
                     compute(
                         terms,
-                        new PrivateSteps(job, model, records, failed),
+                        new PrivateSteps(job, model, records, sampleKey, failed),
                         done -> control.progress(done, total))));
     return Objects.requireNonNull(result.get());
   }

@@ -95,7 +95,8 @@ public interface LocalTrainer extends AutoCloseable {
 
   /**
    * Counts the persons of each class, label or tag in the training set, for a job with {@code
-   * privacy.least-cell}. A trainer that has this must honour a task's {@code leftOut}.
+   * privacy.least-cell}. A trainer that has this must honour a task's {@code leftOut}. If the job
+   * solves its head, the fingerprint of {@link #headSums} follows.
    */
   default long[] personsByClass(JobSpec job) {
     throw new TaskRefusedException(

@@ -21,8 +21,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Trains a DL4J network or a SameDiff graph that a file on this site's disk describes, for jobs
@@ -102,16 +104,26 @@ public final class NetworkTrainer implements LocalTrainer {
             : table.records(),
         List.of(),
         () ->
-            DataProblems.ofUnusable(
-                "rows",
-                examples.count(),
-                row ->
-                    !(examples instanceof NumericExamples rows
-                        && Float.isNaN(rows.answers(row)[0]))),
+            Stream.of(
+                    DataProblems.ofUnusable(
+                        "rows",
+                        examples.count(),
+                        row ->
+                            !(examples instanceof NumericExamples rows
+                                && Float.isNaN(rows.answers(row)[0]))),
+                    DataProblems.ofUnknownLabels(
+                        table == null ? Map.of() : table.labelsBeside(job.data().classes())))
+                .flatMap(List::stream)
+                .toList(),
         (weights, work) -> {
           ComputeThreads.use(threads);
           new NetworkTask(program, job.modelConfig().layout(), examples).byRecord(weights, work);
         });
+  }
+
+  /** Hashes all rows of each person, whatever the job is; empty for a user's own examples. */
+  public Optional<long[]> persons() {
+    return Optional.ofNullable(table).map(NumericTable::hashesOfPersons);
   }
 
   private void requireProgram(JobSpec job) {

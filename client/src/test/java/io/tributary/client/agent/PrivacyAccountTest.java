@@ -322,7 +322,7 @@ class PrivacyAccountTest {
     assertThatThrownBy(this::start).hasMessageContaining("spend is missing");
     Files.writeString(home.resolve("layout"), "tributary-site-2\n");
     start();
-    assertThat(home.resolve("layout")).hasContent("tributary-site-7");
+    assertThat(home.resolve("layout")).hasContent("tributary-site-8");
   }
 
   @Test

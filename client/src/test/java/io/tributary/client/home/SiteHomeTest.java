@@ -42,7 +42,7 @@ final class SiteHomeTest {
 
       SiteHome.open(directory);
 
-      assertThat(directory.resolve("layout")).hasContent("tributary-site-7");
+      assertThat(directory.resolve("layout")).hasContent("tributary-site-8");
       assertThat(receipt).hasContent("kept");
     }
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.client.data.tables.NumericSource;
 import io.tributary.client.data.tables.NumericTable;
 import io.tributary.common.algorithm.LocalTraining;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.InitialWeights;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +63,32 @@ class NetworkTrainerTest {
       assertThat(update.exampleCount()).isEqualTo(plan.exampleCount());
       float[] trained = layout.plusTrainableDelta(weights, update.delta());
       assertThat(loss(trainer, job, 1, trained)).isLessThan(0.8 * before);
+    }
+  }
+
+  @Test
+  void aPersonIsOneRecordAndStaysOnOneSide() throws IOException {
+    List<String> rows = Files.readAllLines(IrisJobs.IRIS.resolve("south.csv"));
+    Path file = directory.resolve("visits.csv");
+    Files.write(
+        file,
+        IntStream.range(0, rows.size())
+            .mapToObj(row -> (row == 0 ? "who" : "p" + row % 25) + "," + rows.get(row))
+            .toList());
+    NumericTable visits =
+        NumericTable.read(new NumericSource(file.toString(), "species", null), "who");
+    try (NetworkTrainer trainer =
+        new NetworkTrainer(
+            ProgramFile.of(IrisJobs.IRIS.resolve("iris.json")),
+            NetworkKind.MULTI_LAYER_NETWORK,
+            visits,
+            1)) {
+      assertThat(trainer.records(IrisJobs.job()).records().count()).isEqualTo(25);
+      assertThat(trainer.persons().orElseThrow()).hasSize(25);
+      for (long seed = 0; seed < 8; seed++) {
+        assertThat(trainer.plan(Kinds.with(IrisJobs.job(), "seed", seed)).evaluationExamples() % 3)
+            .isZero();
+      }
     }
   }
 

@@ -324,9 +324,9 @@ class PrivateRecordsTest {
       NetworkTrainer trainer = new NetworkTrainer(file, NetworkKind.MULTI_LAYER_NETWORK, table, 1);
       if (layer.equals("DenseLayer")) {
         assertThat(trainer.records(job).findings().get())
-            .singleElement()
-            .asString()
-            .endsWith("[2]");
+            .satisfiesExactly(
+                rows -> assertThat(rows.message()).endsWith("[2]"),
+                labels -> assertThat(labels.message()).contains("what=1"));
       } else {
         assertThatThrownBy(() -> trainer.records(job)).hasMessageContaining("mixes the records");
       }

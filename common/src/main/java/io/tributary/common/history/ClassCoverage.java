@@ -1,10 +1,12 @@
 package io.tributary.common.history;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.job.JobClasses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The classes that a job had no records of, and what that means for its model.
@@ -15,7 +17,9 @@ import java.util.function.BiConsumer;
  * @param unscored no validation record had them
  * @param noisy whether the first two follow from noisy counts
  * @param mayForget whether the job's method lets the inherited ones fade
+ * @param leastCell the job left out the classes of fewer persons; null if it did not count them
  */
+@JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClassCoverage(
     int count,
     List<String> untrained,
@@ -23,7 +27,8 @@ public record ClassCoverage(
     List<String> dropped,
     List<String> unscored,
     boolean noisy,
-    boolean mayForget) {
+    boolean mayForget,
+    @Nullable Integer leastCell) {
   public ClassCoverage {
     untrained = List.copyOf(untrained);
     inherited = List.copyOf(inherited);
@@ -35,7 +40,8 @@ public record ClassCoverage(
    * Returns the sentence for a job that leaves out these classes of its start, if there are any.
    */
   public static List<String> dropping(List<String> classes) {
-    return new ClassCoverage(0, List.of(), List.of(), classes, List.of(), false, false).sentences();
+    return new ClassCoverage(0, List.of(), List.of(), classes, List.of(), false, false, null)
+        .sentences();
   }
 
   /** Says what a user of the model must know; nothing if all classes were trained and scored. */
@@ -51,12 +57,17 @@ public record ClassCoverage(
     say.accept(
         noisy
             ? "The model may not have learned %d of its %d classes, whose noisy counts of training records may be zero"
-            : "The model has not learned %d of its %d classes, because it had no training record of them",
+            : "The model has not learned %d of its %d classes, because "
+                + (leastCell == null
+                    ? "it had no training record of them"
+                    : "the job left out those of " + tooFew()),
         untrained);
     say.accept(
         (noisy
                 ? "By its noisy counts, the job had few or no records of %d of the %d classes. "
-                : "The job had no training record of %d of the %d classes. ")
+                : leastCell == null
+                    ? "The job had no training record of %d of the %d classes. "
+                    : "The job left out %d of the %d classes, which had " + tooFew() + ". ")
             + (mayForget
                 ? "Its head is trained by local steps, so the model may have forgotten them"
                 : "The model keeps them from the earlier one")
@@ -72,5 +83,9 @@ public record ClassCoverage(
             + " of the %2$d classes, and say nothing about these",
         unscored);
     return all;
+  }
+
+  private String tooFew() {
+    return "fewer than " + leastCell + " persons in all sites' training sets (privacy.least-cell)";
   }
 }

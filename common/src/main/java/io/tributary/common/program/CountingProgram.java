@@ -140,7 +140,7 @@ public record CountingProgram(RoundProgram inner) implements RoundProgram {
     boolean beginsAnew = next.isCensus() && next.round() == 1 && has(Trait.SINGLE_PASS);
     if (!justCounted && (own == 0 || beginsAnew)) {
       return new Position(
-          step(sequence + 1, new Stage(Stage.Kind.CLASSES, next.round(), 1)),
+          step(sequence + 1, new Stage(Stage.Kind.CLASSES, next.round(), 0)),
           Optional.empty(),
           Optional.empty());
     }

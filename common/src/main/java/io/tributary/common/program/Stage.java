@@ -15,7 +15,8 @@ import java.util.Optional;
  * What sites do in one round of the ledger.
  *
  * @param round of the job; 0 while the head is solved before the first
- * @param exchange of the current solve, from 1; 0 for training
+ * @param exchange of the current solve, from 1; 0 for training, and for the count of a {@link
+ *     CountingProgram}
  * @param standardization of the vectors in a noisy or continued exchange; else empty
  * @param offsets of the logits, under a continued head; else empty
  */

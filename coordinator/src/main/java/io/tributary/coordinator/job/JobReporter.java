@@ -126,7 +126,7 @@ final class JobReporter {
         seconds(),
         recentPeakBytes(),
         context.spec().method().isAnalysis() ? true : null,
-        now.stage().filter(Stage::isExchange).map(Stage::exchange).orElse(null));
+        now.stage().map(Stage::exchange).filter(exchange -> exchange > 0).orElse(null));
   }
 
   /** A live page asks every second, and to read it is nearly half the cost of a status. */

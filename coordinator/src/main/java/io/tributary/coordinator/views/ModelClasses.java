@@ -56,7 +56,8 @@ final class ModelClasses {
             record.map(kept -> new Round(job, kept).unscoredClasses()).orElse(List.of()),
             job.protectsRecords()
                 || (!untrained.isEmpty() && before.filter(ClassCoverage::noisy).isPresent()),
-            !Trait.KEEPS_CLASSES.holdsFor(job));
+            !Trait.KEEPS_CLASSES.holdsFor(job),
+            job.privacy() == null || unchanged ? null : job.privacy().leastCell());
     return coverage.sentences().isEmpty() ? null : coverage;
   }
 

@@ -185,7 +185,7 @@
       type: choice
       value: pooled
       when: *curves
-      hint: 'To pool, turn on secure aggregation; each site needs policy.pooled-cells: true. Two sites need policy.unmasked-histograms: true instead of secure aggregation.'
+      hint: 'To pool, turn on secure aggregation. Two sites cannot, and must both have policy.require: nothing.'
       choices:
         - {value: pooled, label: The coordinator withholds them from the pooled curves}
         - {value: site, label: 'Each site withholds them, which usually leaves no curve'}

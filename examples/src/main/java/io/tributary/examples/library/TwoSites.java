@@ -12,6 +12,7 @@ import io.tributary.client.train.LocalUpdate;
 import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
@@ -67,7 +68,8 @@ public final class TwoSites {
       String name, CertificateAuthority authority, int port, Path home, List<Double> x) {
     authority.issueSite(new SiteName(name), false);
     Path certificates = authority.siteDirectory(new SiteName(name));
-    SiteConfig config = SiteConfig.local(port, certificates, home.resolve(name));
+    SiteConfig config =
+        SiteConfig.local(port, certificates, home.resolve(name), Requirement.NOTHING);
     return ClientAgent.open(config, AgentOptions.with(unused -> new LineTrainer(x)));
   }
 

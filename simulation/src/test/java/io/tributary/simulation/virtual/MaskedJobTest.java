@@ -685,38 +685,6 @@ class MaskedJobTest extends VirtualFederation {
   }
 
   @Test
-  void aModelOfAMaskedRoundIsNotTrainedOnAgainUnlessAllowed() {
-    play(job(4, ""), 4);
-    said.clear();
-    submit(Kinds.with(plain(), "round", Kinds.with(plain().round(), "max-attempts", 2)), 4);
-    time.advance(60_000);
-    var waiting = core.jobs().status();
-    time.advance(0);
-    assertThat(waiting.join().sites())
-        .hasSize(4)
-        .allMatch(site -> site.reason().contains("start from other weights"));
-    assertThat(play()).startsWith("FAILED");
-    assertNothingLeft("policy.repeat-masked");
-    assertThat(play(Kinds.with(Kinds.with(plain(), "name", "seeded"), "seed", 1L), 4))
-        .startsWith("COMPLETED");
-    policy = Kinds.with(policy, "repeat-masked", true);
-    startCoordinator();
-    assertThat(play(Kinds.with(plain(), "name", "again"), 4)).startsWith("COMPLETED");
-  }
-
-  @Test
-  void theSameSitesMayTrainOtherwiseFromTheSameModelButNotWithOneAway() {
-    JobSpec first = Kinds.with(job(4, ""), "round", Kinds.with(job(4, "").round(), "quorum", 4));
-    assertThat(play(first, 4)).startsWith("COMPLETED");
-    assertThat(play(Kinds.with(Kinds.with(first, "name", "second"), "rounds", 3), 4))
-        .startsWith("COMPLETED");
-    said.clear();
-    assertThat(play(Kinds.with(Kinds.with(job(4, ""), "name", "third"), "rounds", 4), 4))
-        .startsWith("FAILED");
-    assertNothingLeft("policy.repeat-masked");
-  }
-
-  @Test
   void inventedMembersAreRefused() throws IOException {
     trust("a");
     play(job(4, ""), 4);

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -104,6 +105,17 @@ public final class DataProblems {
             warning(
                 "%d %s are of no use to this job, and teach nothing: check that their labels and values are spelt as in the job, and that they are not too long. The first, counted from 1 (a damaged row may count last): %s"
                     .formatted(places.size(), unit, places.stream().limit(MAX_NAMED).toList())));
+  }
+
+  /** Warns of the labels that a private job's classes lack, given with their numbers of records. */
+  public static List<DataProblem> ofUnknownLabels(Map<String, Integer> labels) {
+    return labels.isEmpty()
+        ? List.of()
+        : List.of(
+            warning(
+                    "the job's classes lack these labels, whose records teach nothing but cost the same privacy budget: %s. If a class is misspelt, run `tributary client refuse`, and tell the operator or map the labels by data.labels"
+                        .formatted(some(labels.entrySet())))
+                .about(DataProblem.Topic.UNKNOWN_LABELS));
   }
 
   /** Lists the first of these names, and counts the others. */

@@ -143,7 +143,11 @@ public final class SiteImages {
   /** The records of a private job: its patients, or else its images. */
   public synchronized Records records() {
     if (records == null) {
-      records = new Records(images.stream().mapToLong(this::recordName).toArray(), hasPersons);
+      records =
+          new Records(
+              images.stream().mapToLong(this::recordName).toArray(),
+              hasPersons,
+              images.stream().anyMatch(image -> image.patientId() != 0));
     }
     return records;
   }

@@ -6,6 +6,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.files.DamagedRecords;
 import io.tributary.client.data.files.DataErrors;
 import io.tributary.client.data.files.MemoryBounds;
@@ -219,11 +220,30 @@ public final class NumericTable {
     if (persons != null) {
       return new Records(persons, true);
     }
-    return new Records(
-        IntStream.range(0, count())
-            .mapToLong(row -> Records.name(Arrays.toString(features[row]) + labels.get(row)))
-            .toArray(),
-        false);
+    return new Records(IntStream.range(0, count()).mapToLong(this::hash).toArray(), false);
+  }
+
+  private long hash(int row) {
+    return Records.name(Arrays.toString(features[row]) + labels.get(row));
+  }
+
+  /** Returns a hash of all rows of each person, in any order. A row of nobody stands alone. */
+  public long[] hashesOfPersons() {
+    return byPerson.groups(count()).stream()
+        .mapToLong(rows -> IntStream.of(rows).mapToLong(this::hash).sum())
+        .toArray();
+  }
+
+  /** Counts the rows of each label that is none of these classes, which are null for numbers. */
+  public Map<String, Integer> labelsBeside(List<String> classes) {
+    Map<String, Integer> counts = new TreeMap<>();
+    if (classes != null) {
+      Vocabulary known = Vocabulary.ofValues(classes);
+      labels.stream()
+          .filter(label -> !Words.isMissing(label) && !known.contains(label))
+          .forEach(label -> counts.merge(label, 1, Integer::sum));
+    }
+    return counts;
   }
 
   /** The rows for a private job: the answer of a label that does not fit is NaN. */

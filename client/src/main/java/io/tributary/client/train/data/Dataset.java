@@ -10,6 +10,7 @@ import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.runtime.Derived;
@@ -271,6 +272,19 @@ public abstract class Dataset {
     } catch (TaskRefusedException toldByTheAdmission) {
       return new Review(findings(), List.of(), null, null);
     }
+  }
+
+  /** Lists what a site's owner should know under DP-SGD, given which records the job can use. */
+  final List<DataProblem> privateFindings(int count, IntPredicate usable) {
+    List<DataProblem> found = new ArrayList<>(DataProblems.ofUnusable(unit(), count, usable));
+    if (!found.isEmpty() && !new JobClasses(job).names().isEmpty()) {
+      try {
+        found.addAll(DataProblems.ofUnknownLabels(unknownLabels()));
+      } catch (TaskRefusedException | UserErrorException e) { // a private job reads them anyway
+        found.add(DataProblems.warning("the labels cannot be listed: " + e.getMessage()));
+      }
+    }
+    return withWarnings(found, privacyWarnings());
   }
 
   /** Warns where DP-SGD protects less than the site may expect. */

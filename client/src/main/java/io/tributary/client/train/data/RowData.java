@@ -3,7 +3,6 @@ package io.tributary.client.train.data;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.cells.Vocabulary;
-import io.tributary.client.data.files.DataProblems;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
 import io.tributary.client.data.tables.Table;
@@ -227,10 +226,7 @@ public class RowData extends Dataset {
     return new PrivateData(
         read.records(),
         read.reading().missingColumns(),
-        () ->
-            withWarnings(
-                DataProblems.ofUnusable(unit(), read.rows().count(), site.usable(read)),
-                privacyWarnings()),
+        () -> privateFindings(read.rows().count(), site.usable(read)),
         (weights, work) -> {
           try (TableEngine own = TableEngine.of(engine, model(), weights)) {
             work.accept(own.byRecord(site.noisy(read.rows(), job), job.local().classWeights()));

@@ -2,7 +2,6 @@ package io.tributary.client.train.data;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Records;
-import io.tributary.client.data.files.DataProblems;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
@@ -91,9 +90,7 @@ abstract class SequenceData extends Dataset {
     return new PrivateData(
         privateRecords(),
         List.of(),
-        () ->
-            withWarnings(
-                DataProblems.ofUnusable(unit(), count(), examples::isUsable), privacyWarnings()),
+        () -> privateFindings(count(), examples::isUsable),
         (weights, work) -> work.accept(engine.use(job).byRecord(weights, examples)));
   }
 

@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.function.IntFunction;
-import java.util.function.IntToLongFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -33,32 +33,33 @@ public record SmallClasses(JobSpec job, BitSet leftOut) {
   /** Counts, for each output of the job's model, the persons that it would be fitted to here. */
   public static long[] persons(Dataset data) {
     JobSpec job = data.job;
+    int[] person = new int[data.count()]; // of each record, as the first record of that person
+    data.groups().forEach(group -> IntStream.of(group).forEach(i -> person[i] = group[0]));
     return switch (data.split()) {
-      case Split.OfRows rows -> persons(job, rows.trainingCount(), rows.persons(), classesOf(rows));
+      case Split.OfRows rows -> {
+        int[] records = ((RowData) data).trainingRecords();
+        yield persons(job, records.length, index -> person[records[index]], classesOf(rows));
+      }
       case Split.OfSequences sequences -> {
         Examples fitted =
             job.method().solvesHead()
                 ? HeadVectors.summed(job.model().textConfig(), sequences.examples())
                 : sequences.examples().training(0, 0);
-        IntToLongFunction ofRecord = personOfRecord(data);
         yield persons(
-            job,
-            fitted.count(),
-            index -> ofRecord.applyAsLong(fitted.record(index)),
-            classesOf(job, fitted));
+            job, fitted.count(), index -> person[fitted.record(index)], classesOf(job, fitted));
       }
     };
   }
 
   private static long[] persons(
-      JobSpec job, int examples, IntToLongFunction person, IntFunction<IntStream> classes) {
+      JobSpec job, int examples, IntUnaryOperator person, IntFunction<IntStream> classes) {
     long[] counts = new long[job.data().classNames().size()];
-    long[] last = new long[counts.length];
+    int[] last = new int[counts.length];
     IntStream.range(0, examples)
         .boxed()
-        .sorted(Comparator.comparingLong(person::applyAsLong))
+        .sorted(Comparator.comparingInt(person::applyAsInt))
         .forEachOrdered(example -> {
-          long own = person.applyAsLong(example);
+          int own = person.applyAsInt(example);
           classes
               .apply(example)
               .forEach(output -> {
@@ -67,15 +68,6 @@ public record SmallClasses(JobSpec job, BitSet leftOut) {
               });
         });
     return counts;
-  }
-
-  private static IntToLongFunction personOfRecord(Dataset data) {
-    if (data instanceof TextData texts) {
-      return texts.personOfText();
-    }
-    int[] firstOfGroup = new int[data.count()];
-    data.groups().forEach(group -> IntStream.of(group).forEach(i -> firstOfGroup[i] = group[0]));
-    return record -> firstOfGroup[record];
   }
 
   private static IntFunction<IntStream> classesOf(Split.OfRows rows) {

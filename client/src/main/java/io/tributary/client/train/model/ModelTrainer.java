@@ -400,7 +400,12 @@ public final class ModelTrainer implements LocalTrainer {
   @Override
   public long[] personsByClass(JobSpec job) {
     worksOn(job, data);
-    return SmallClasses.persons(Datasets.atSite(job, data.get(0), oneClass));
+    long[] persons = SmallClasses.persons(Datasets.atSite(job, data.get(0), oneClass));
+    return job.method().solvesHead() ? withFingerprint(persons, job, split(job, data)) : persons;
+  }
+
+  private static long[] withFingerprint(long[] words, JobSpec job, Split split) {
+    return LongStream.concat(LongStream.of(words), LongStream.of(split.fingerprint(job))).toArray();
   }
 
   /** The held-out rows of a planned job on a table or pictures. */
@@ -505,9 +510,7 @@ public final class ModelTrainer implements LocalTrainer {
               .forSums(split)
               .headSums(
                   engine, job, task.weights(), census, leastCell, progress(task, split, control));
-      return job.masksUpdates()
-          ? LongStream.concat(LongStream.of(words), LongStream.of(split.fingerprint(job))).toArray()
-          : words;
+      return job.masksUpdates() ? withFingerprint(words, job, split) : words;
     } catch (SumsRefusedException e) {
       throw new TaskRefusedException(
           job.data().features() != null
@@ -525,7 +528,8 @@ public final class ModelTrainer implements LocalTrainer {
     if (task.leftOut().isEmpty()) {
       return control::progress;
     }
-    long all = whole.trainingCount() + ((Split.OfSequences) whole).examples().heldOut().count();
+    long all =
+        (long) whole.trainingCount() + ((Split.OfSequences) whole).examples().heldOut().count();
     return (done, total) -> control.progress(10 * done / Math.max(1, total) * all / 10, all);
   }
 

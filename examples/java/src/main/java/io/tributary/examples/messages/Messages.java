@@ -9,6 +9,7 @@ import io.tributary.client.predict.Prediction;
 import io.tributary.client.predict.TrainedModel;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
@@ -75,6 +76,7 @@ public final class Messages {
                   .tls(SiteConfig.Tls.in(authority.siteDirectory(name)))
                   .home(home.resolve(name.value()).toString())
                   .data(DataSource.builder().path(file).text(List.of("text")).label(label).build())
+                  .require(Requirement.NOTHING)
                   .build();
           sites.add(ClientAgent.open(site, AgentOptions.standard()));
         }
