@@ -19,6 +19,8 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchService;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +112,26 @@ class HousekeepingTest extends ExampleFederation {
     closeAll();
     assertThat(json("job delete second" + FED).path("freedBytes").asLong()).isEqualTo(base.bytes());
     assertThat(inHome("bases")).isEmptyDirectory();
+  }
+
+  @Test
+  void deletingAJobDeletesItsPersonalTensorsAtTheSites() throws Exception {
+    federate("patients");
+    start("north", "south");
+    change("job.yaml", "rounds: 15", "rounds: 1");
+    change("job.yaml", "logistic-regression", "logistic-regression, personal: ['*.bias']");
+    complete("patients", "job submit --job ~job.yaml");
+    Path own = finished.get("north").take();
+    Path states = directory.resolve("north-home/state");
+    assertThat(states).isNotEmptyDirectory();
+
+    try (WatchService deletions = states.getFileSystem().newWatchService()) {
+      states.register(deletions, StandardWatchEventKinds.ENTRY_DELETE);
+      run(0, "job delete patients" + FED);
+      deletions.take();
+    }
+    assertThat(states).isEmptyDirectory();
+    assertThat(own).isNotEmptyDirectory();
   }
 
   @Test

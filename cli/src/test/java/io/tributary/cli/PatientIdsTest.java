@@ -144,17 +144,22 @@ class PatientIdsTest {
   }
 
   @Test
-  void aNetworkFromScratchUsesTheIdsIfItsJobSaysSo() throws IOException {
+  void aNetworkFromScratchUsesTheIdsUnlessItsJobSaysNo() throws IOException {
     SiteData data = site("all", 0, 80, PatientIdsTest::byFours);
     String yaml =
-        "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}, patient-ids: %s}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}";
+        "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}%s}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}";
     for (long seed = 0; seed < 5; seed++) {
-      JobSpec job = JobSpec.fromYaml(yaml.formatted(seed, true));
+      JobSpec job = JobSpec.fromYaml(yaml.formatted(seed, ""));
       assertThat(((SiteTable) data).examples(job, true, problem -> {}).heldOut().count() % 4)
           .isZero();
       assertThat(Datasets.of(job, data).groups()).hasSize(20);
     }
-    assertThat(warnings(JobSpec.fromYaml(yaml.formatted(0, false)), data))
+    JobSpec secret =
+        JobSpec.fromYaml(
+            yaml.formatted(0, "").replace("name: a,", "name: a, " + DataKind.PRIVATE + ","));
+    assertThatThrownBy(() -> checkPrivately(secret, data)).hasMessageContaining("`person: COLUMN`");
+    checkPrivately(secret, site("without", 0, 40, n -> ""));
+    assertThat(warnings(JobSpec.fromYaml(yaml.formatted(0, ", patient-ids: false")), data))
         .contains("state data.patient-ids: true");
   }
 }

@@ -128,12 +128,9 @@ class SimulatedPolicyTest {
   }
 
   @Test
-  void aSmallSiteTakesPartBySecureAggregationUnlessItsPolicyOrTheTotalsRuleThatOut()
-      throws IOException {
+  void aSmallSiteTakesPartBySecureAggregationUnlessTheTotalsRuleThatOut() throws IOException {
     files.write("job.yaml", JOB.replace("privacy: {masked: false}", ""));
     assertThat(contributors("")).isEqualTo(3);
-    files.write("own.yaml", "policy: {one-class: false}");
-    assertThat(contributors(" --policy ~own.yaml")).isEqualTo(2);
     for (String site : List.of("north", "south", "west")) {
       writeSite(site, 100, 40);
     }

@@ -35,7 +35,15 @@ class DocumentedClassesTest {
 
   /** By these, the docs mean Python's classes, Ollama's file and {@code Prediction.Regression}. */
   private static final Set<String> NAMESAKES =
-      Set.of("Dataset", "FedAvg", "Federation", "Krum", "QFedAvg", "Modelfile", "Regression");
+      Set.of(
+          "Dataset",
+          "FedAvg",
+          "Federation",
+          "Krum",
+          "QFedAvg",
+          "Modelfile",
+          "Origin",
+          "Regression");
 
   /** Returns the classes of the page's list. */
   static Set<String> listed() throws IOException {

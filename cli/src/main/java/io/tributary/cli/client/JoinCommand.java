@@ -219,7 +219,7 @@ public final class JoinCommand extends Verb {
         .printf(
             """
 
-            A job may take from here:
+            A job may take from here, at most:
               how training on %s changes a model of up to %d MiB
               the number of examples; counts and sums of how well a model does on them
               which of the job's columns are missing here, or have other values or units

@@ -433,7 +433,7 @@ public final class ClientCore {
         farewell.getReason(),
         farewell.getMayResume());
     if (!farewell.getMayResume()) {
-      tasks.jobEnded(farewell.getRunId(), over.message(), farewell.getCompleted());
+      tasks.jobEnded(farewell.getRunId(), over.message());
       masks.ifPresent(own -> own.ended(farewell.getRunId()));
       tasks.tidy(false);
     }

@@ -95,6 +95,11 @@ public final class Records {
     return haveIds;
   }
 
+  /** Returns the same records, as images that have such IDs if the others do. */
+  public Records withIdsOf(Records others) {
+    return persons || !others.haveIds ? this : new Records(names, false, true);
+  }
+
   /**
    * Rows that name no person. They are in no record, since each may belong to one that is there.
    */

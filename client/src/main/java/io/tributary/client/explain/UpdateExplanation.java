@@ -374,6 +374,9 @@ public record UpdateExplanation(
     String refusal =
         DataChecks.checkPrivate(job, config.policy(), config.training(), trainer, account)
             .refusal();
+    if (!job.protectsRecords()) {
+      throw new TaskRefusedException(refusal);
+    }
     try {
       PrivateTerms terms =
           DataChecks.privateTerms(

@@ -335,18 +335,18 @@ public final class SpendAccount {
   private void requirePersons(PrivateTerms terms) {
     JobSpec job = terms.job();
     Records records = terms.data().records();
+    boolean images =
+        job.finetunesOnImages() || job.data().image() != null; // the key is their default
     if (records.arePersons()) {
       return;
     } else if (budgets.datasets().sourceFor(job).map(DataSource::person).isPresent()) {
       throw usage(
           "this site's trainer does not read the column of data.person, so the noise would not hide a person: add that column to the trainer's file");
-    } else if (job.data().patientIds() != null && (!job.finetunesOnImages() || records.haveIds())) {
+    } else if (job.data().patientIds() != null && (!images || records.haveIds())) {
       throw usage(
           "by the job's data.patient-ids a person may have several records, and the noise would hide only one: %sadd `person: COLUMN` under `data` in the site's file, which a simulation takes as --config"
               .formatted(
-                  job.finetunesOnImages() || job.data().image() != null
-                      ? "list the images in a table with a column of patients, and "
-                      : ""));
+                  images ? "list the images in a table with a column of patients, and " : ""));
     }
   }
 

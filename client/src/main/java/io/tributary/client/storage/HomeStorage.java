@@ -8,6 +8,7 @@ import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.JobRemarks;
 import io.tributary.client.home.BaseCache;
+import io.tributary.client.home.DiskRoom;
 import io.tributary.client.home.LocalState;
 import io.tributary.client.home.ModelCache;
 import io.tributary.client.home.ModelDownload;
@@ -184,6 +185,11 @@ public final class HomeStorage implements ClientStorage {
   @Override
   public Optional<WorkDirectory> work() {
     return Optional.of(work);
+  }
+
+  @Override
+  public boolean hasRoom(long bytes) {
+    return DiskRoom.has(home, bytes);
   }
 
   @Override

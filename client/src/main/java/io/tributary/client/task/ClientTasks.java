@@ -894,11 +894,6 @@ public final class ClientTasks {
     }
   }
 
-  /** The same, however the job has ended. */
-  public void jobEnded(String run, String reason, boolean completed) {
-    jobEnded(run, reason);
-  }
-
   /** Gives up what is being done. What is done stays: an update is kept. */
   public void release() {
     held.release();

@@ -34,10 +34,16 @@ public final class TableDefaults {
    * @param sites how many there are; asked only if the job leaves its cohort to them
    */
   public static Map<String, String> fillIn(JsonNode stated, boolean maySolve, IntSupplier sites) {
-    if (!(stated instanceof ObjectNode job) || !isTable(job)) {
+    if (!(stated instanceof ObjectNode job)) {
       return Map.of();
     }
     TableDefaults defaults = new TableDefaults(job);
+    if (JobKeys.has(job, "data.image") && !JobKeys.hasAllDefaults(job)) {
+      defaults.fill("data.patient-ids", true, "default for images");
+    }
+    if (!isTable(job)) {
+      return defaults.reasons;
+    }
     if (takesAllSites(job)) {
       defaults.fillCohort(sites.getAsInt());
     }

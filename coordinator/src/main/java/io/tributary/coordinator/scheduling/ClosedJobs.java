@@ -121,10 +121,6 @@ public final class ClosedJobs {
     }
   }
 
-  void modelDeleted() {
-    announcedOf = -1;
-  }
-
   Optional<Envelope> newestEntry(JobRow job) {
     return ledger
         .head(job.runId())

@@ -120,11 +120,6 @@ final class JobStatuses {
     lastStatuses.put(job.runId(), job.runner().status());
   }
 
-  /** The last status has the name that another run has taken. */
-  void replaced(JobRow row) {
-    lastStatuses.remove(row.runId());
-  }
-
   void ended(JobRow row, JobSummary summary) {
     summaries.put(row.runId(), summary);
   }

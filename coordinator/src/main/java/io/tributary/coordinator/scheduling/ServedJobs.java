@@ -628,8 +628,11 @@ public final class ServedJobs implements Jobs {
                   ask(() -> {
                     views.changed();
                     statuses.forgetSummary(row);
-                    closed.modelDeleted();
-                    return removal.apply(row(row.runId()));
+                    try {
+                      return removal.apply(row(row.runId()));
+                    } finally {
+                      closed.tellDeleted(row(row.runId()));
+                    }
                   }));
         });
   }

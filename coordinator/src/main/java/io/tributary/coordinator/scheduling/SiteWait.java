@@ -403,10 +403,6 @@ final class SiteWait {
     return Optional.ofNullable(failure);
   }
 
-  Optional<String> replacement() {
-    return Optional.empty();
-  }
-
   void close() {
     needed.close();
     solveWait.close();

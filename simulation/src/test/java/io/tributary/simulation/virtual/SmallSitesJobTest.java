@@ -193,8 +193,7 @@ class SmallSitesJobTest extends Consortium {
     time.advance(600_000);
 
     assertThat(ledger.jobs()).hasSize(1);
-    assertThat(shown("job").job().reason())
-        .contains("The rows of c are in totals", "'sites=[a, b]'");
+    assertThat(shown("job").job().reason()).contains("waits for c");
     start("c");
     completes("job");
     assertThat(trainedBy("job")).containsExactly("a", "b", "c");

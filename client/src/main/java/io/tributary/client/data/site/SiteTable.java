@@ -162,8 +162,13 @@ public final class SiteTable extends SiteData {
     if (tableRecords == null || tableRecords.table() != read || images != null) {
       int[] all = rows == null ? IntStream.range(0, read.rows()).toArray() : rows;
       TableReading reading = new TableReading(read, IntStream.of(all), model);
+      Records records = read.records(all);
       tableRecords =
-          new TableRecords(read, read.records(all), reading, reading.scaled(all, model.features()));
+          new TableRecords(
+              read,
+              images == null ? records : records.withIdsOf(images.records()),
+              reading,
+              reading.scaled(all, model.features()));
     }
     return tableRecords;
   }

@@ -103,11 +103,6 @@ public final class NumericTable {
   }
 
   /** Reads the file for a private job, in which a damaged row stays as one without a label. */
-  public static NumericTable readWithBlanks(NumericSource source) {
-    return readWithBlanks(source, null);
-  }
-
-  /** The same at a site that has this {@code data.person}, or null. */
   public static NumericTable readWithBlanks(NumericSource source, String person) {
     try {
       return read(source, person);

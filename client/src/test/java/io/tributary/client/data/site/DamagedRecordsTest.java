@@ -185,7 +185,8 @@ class DamagedRecordsTest {
 
     NumericTable numbers =
         NumericTable.readWithBlanks(
-            new NumericSource(source("n.csv", ROWS + "1,,a\nhigh,a\n", "").path(), null, null));
+            new NumericSource(source("n.csv", ROWS + "1,,a\nhigh,a\n", "").path(), null, null),
+            null);
     assertThat(numbers.count()).isEqualTo(42);
     assertThat(numbers.everyRow(List.of("a", "b")).answers(41)[0]).isNaN();
   }
