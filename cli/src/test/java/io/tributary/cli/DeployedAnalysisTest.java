@@ -122,15 +122,6 @@ class DeployedAnalysisTest extends ExampleFederation {
                 .orElseThrow()
                 .sites())
         .containsExactly("a", "b", "c");
-
-    assertThat(
-            outcome(
-                    JOB.replace("odds", "fewer")
-                        .replace("cohort: 3", "cohort: 2")
-                        .replace("true", "false")
-                        .replace("method", "sites: [a, b], method"))
-                .reason())
-        .contains("policy.repeat-masked");
   }
 
   @Test
@@ -212,24 +203,18 @@ class DeployedAnalysisTest extends ExampleFederation {
 
   @Test
   void aSiteRemembersItsRowsAndTellsOfAJobThatDiffersByAFewOrRefusesIt() throws Exception {
-    change("b.yaml", "home: ", "policy: {refuse-similar-rows: true}\nhome: ");
+    change("b.yaml", "home: ", "policy: {require: secure-aggregation}\nhome: ");
     start("a", "b", "c");
     assertThat(outcome(JOB).isCompleted()).isTrue();
     closeAll();
     String crude =
         JOB.replace("odds", "crude").replaceFirst("covariates: .*", "covariates: [stamp]}");
     Files.writeString(directory.resolve("crude.yaml"), crude);
-    assertThat(run(0, "client explain --config ~a.yaml --job ~crude.yaml"))
-        .contains("WARNING", "differ by fewer than 10", "analysis odds.");
-    assertThat(run(3, "client explain --config ~b.yaml --job ~crude.yaml"))
-        .contains("policy.refuse-similar-rows");
+    assertThat(run(0, "client explain --config ~b.yaml --job ~crude.yaml"))
+        .contains("WARNING", "differ by fewer than 10", "job odds.");
 
     serve();
     start("a", "b", "c");
-    assertThat(outcome(crude).reason()).contains("Declined by b", "analysis.complete");
-    assertThat(run(3, "job check --config ~coordinator.yaml --job ~crude.yaml"))
-        .contains("policy.refuse-similar-rows");
-    assertThat(run(0, "audit show --config ~b.yaml")).contains("similar-rows");
     assertThat(
             outcome(
                     crude
@@ -237,18 +222,14 @@ class DeployedAnalysisTest extends ExampleFederation {
                         .replace("method", "complete: [age, arm], method"))
                 .isCompleted())
         .isTrue();
-    assertThat(
-            outcome(
-                    crude
-                        .replace("crude", "lenient")
-                        .replace("cohort: 3", "cohort: 2")
-                        .replace("true", "false")
-                        .replace("method", "sites: [a, c], method"))
-                .isCompleted())
-        .isTrue();
-    assertThat(run(0, "audit show --config ~a.yaml"))
-        .containsPattern("similar-rows.*lenient")
-        .doesNotContainPattern("similar-rows.*name\\W+same");
+    String why = "could show fewer than 10 persons";
+    assertThat(run(3, "job submit --wait --config ~coordinator.yaml --job ~crude.yaml"))
+        .contains("client approve", why);
+    assertThat(run(0, "audit show --config ~b.yaml")).contains("near-repeat");
+    assertThat(run(0, "client jobs --config ~b.yaml")).contains("waits", why);
+    assertThat(run(0, "client explain crude --config ~b.yaml")).contains(why);
+    run(0, "client approve crude --config ~b.yaml");
+    run(0, "job wait crude --config ~coordinator.yaml");
   }
 
   @Test

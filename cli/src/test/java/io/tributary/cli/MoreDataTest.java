@@ -67,7 +67,7 @@ class MoreDataTest extends ExampleFederation {
         .isEqualTo(600);
 
     change("north.csv", "invented-1,.*\\R", "");
-    assertThat(statistics("second")).isEqualTo(first);
+    assertThat(statistics("second").at("/0/count").asInt()).isEqualTo(599);
     Files.delete(directory.resolve("job.yaml"));
     run(
         0,

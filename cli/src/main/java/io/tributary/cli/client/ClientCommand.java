@@ -220,6 +220,10 @@ final class ClientCommand extends Noun {
         }
         JobDifferences.toApproved(files, spec, digest).ifPresent(notes::add);
       }
+      String question = approvals == null ? null : approvals.find(digest).question();
+      if (question != null) {
+        notes.add(0, "The job waits for an approval, because " + question + ".");
+      }
       String submittedBy = approvals == null ? null : approvals.find(digest).submittedBy();
       output.printCanonical(
           explanation,
@@ -276,7 +280,7 @@ final class ClientCommand extends Noun {
 
   @Command(
       name = "jobs",
-      description = "Show the jobs that wait for this site's steward, and what was decided.",
+      description = "Show the jobs that run or wait at this site, and what was decided.",
       footer = {"", "Example:", "  tributary client jobs --config site.yaml"})
   static final class ListJobs extends SiteQuestion {
     @Override
@@ -299,6 +303,9 @@ final class ClientCommand extends Noun {
                   "  submitted by: %s; purpose: %s%n",
                   Objects.toString(job.submittedBy(), "not known"),
                   OneLine.of(Objects.toString(job.purpose(), "not stated")));
+              if (job.question() != null) {
+                out.printf("  it waits because %s%n", job.question());
+              }
             }
           });
     }
@@ -322,7 +329,12 @@ final class ClientCommand extends Noun {
         return decideAfterwards(site, approved, e);
       }
       approvals.decide(found, approved, reason);
-      return print(approvals.find(found.digest()), !approved && found.state().equals("approved"));
+      if (approved && found.question() != null) {
+        err().println("Approved, although " + found.question() + ".");
+      }
+      return print(
+          approvals.find(found.digest()),
+          !approved && List.of("approved", "taken").contains(found.state()));
     }
 
     /** A site can withdraw from a finished job even if no steward was asked about it. */
@@ -369,7 +381,7 @@ final class ClientCommand extends Noun {
   @Command(
       name = "approve",
       description =
-          "Let this site work for a job. Read the job with `client explain` first. A"
+          "Let this site work for a job, or for a near repeat. Read the job with `client explain` first. A"
               + " changed job needs a new approval.",
       footer = {"", "Example:", "  tributary client approve first-job --config site.yaml"})
   static final class Approve extends Decision {
@@ -382,7 +394,7 @@ final class ClientCommand extends Noun {
   @Command(
       name = "refuse",
       description =
-          "Keep this site out of a job. If the job was approved, its work here stops. After the job's end, the coordinator records the withdrawal.",
+          "Keep this site out of a job. Its work here stops. After the job's end, the coordinator records the withdrawal.",
       footer = {
         "",
         "Example:",

@@ -43,7 +43,7 @@ final class JobWatch {
   private static final int MAX_NEWS_LENGTH = 1_000;
 
   static final String EXIT_CODES =
-      "Exit codes after waiting: 0 completed, 1 failed, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
+      "Exit codes after waiting: 0 completed, 1 failed, 3 just submitted but waits for the approval of a near repeat, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
 
   private final Supplier<JobDetails> coordinator;
   private final BooleanSupplier homeIsEmpty;
@@ -104,7 +104,10 @@ final class JobWatch {
       case FAILED -> 1;
       case STOPPED -> 4;
       case PAUSED -> 5;
-      default -> OUTCOME_UNKNOWN;
+      default ->
+          Boolean.TRUE.equals(job.waitsForRepeat())
+              ? UserErrorException.Kind.REFUSED.exitCode()
+              : OUTCOME_UNKNOWN;
     };
   }
 
@@ -131,7 +134,7 @@ final class JobWatch {
 
   /** Returns the job as it was last seen. */
   JobDetails await(@Nullable Duration timeout) {
-    return follow(ask(), timeout);
+    return follow(ask(), timeout, /* leavesRepeat= */ false);
   }
 
   /** The same for a job that was just taken, so that no first answer is needed. */
@@ -166,10 +169,10 @@ final class JobWatch {
               null,
               List.of());
     }
-    return follow(first, timeout);
+    return follow(first, timeout, /* leavesRepeat= */ true);
   }
 
-  private JobDetails follow(JobDetails first, @Nullable Duration timeout) {
+  private JobDetails follow(JobDetails first, @Nullable Duration timeout, boolean leavesRepeat) {
     long begun = nanoTime.getAsLong();
     long heard = begun;
     JobDetails job = first;
@@ -179,6 +182,14 @@ final class JobWatch {
     while (true) {
       tellNews(job);
       if (JobViews.state(job.job()).isAtRest()) {
+        return job;
+      }
+      // Unlike with a steward, nobody expects this wait, and a site may have nobody who looks.
+      if (leavesRepeat && Boolean.TRUE.equals(job.job().waitsForRepeat())) {
+        progress.printf(
+            "tributary: job %s stays until it is approved (%s). Follow it with `tributary job wait %1$s`%n",
+            job.job().job(), OneLine.of(String.valueOf(job.job().reason()), MAX_NEWS_LENGTH));
+        progress.flush();
         return job;
       }
       if (silence == null && homeIsEmpty.getAsBoolean()) {

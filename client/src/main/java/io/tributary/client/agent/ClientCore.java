@@ -1,6 +1,7 @@
 package io.tributary.client.agent;
 
 import io.netty.buffer.ByteBuf;
+import io.tributary.client.analysis.ReleaseGate;
 import io.tributary.client.config.Budgets;
 import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.SiteSetup;
@@ -123,6 +124,7 @@ public final class ClientCore {
       ClientPorts ports,
       Path home,
       Audit audit) {
+    ReleaseGate gate = SiteTrainers.gate(trainer, home, audit);
     TaskAdmission admission =
         new TaskAdmission(
             setup,
@@ -131,12 +133,12 @@ public final class ClientCore {
             config -> SiteTrainers.need(trainer, config),
             job -> SiteTrainers.data(trainer, job),
             storage,
-            SiteTrainers.gate(trainer, home, audit),
+            gate,
             ports.clock());
     Budgets budgets = new Budgets(setup.budget(), datasets);
     this.consent =
         new SiteConsent(
-            datasets, job -> budgets.covering(job) != null, admission, home, audit, ports.clock());
+            datasets, job -> budgets.demandsNoise(job), admission, home, audit, ports.clock());
     this.setup = setup;
     this.catalogue =
         new SiteCatalogue(
@@ -154,8 +156,10 @@ public final class ClientCore {
         ports
             .masks()
             .map(given ->
-                new SiteMasks(
-                    setup, datasets, given, storage.logs(), ports.clock(), this::reached));
+                new SiteMasks(setup, datasets, given, storage.logs(), ports.clock(), this::reached)
+                    .askingFirst((task, job, digest, base, sites) ->
+                        gate.objectionToTotal(
+                            task, job, digest, base, sites, datasets.policyFor(job))));
     this.tasks =
         new ClientTasks(
             setup,
@@ -168,7 +172,8 @@ public final class ClientCore {
             consent,
             new JobMeter(datasets, home, ports.clock()),
             masks,
-            SiteTrainers.precisionKeeper(trainer, home));
+            SiteTrainers.precisionKeeper(trainer, home)
+                .andThen(order -> gate.begin(order, datasets.policyFor(order.terms().job()))));
     // Sites that share a seed would come back together; their names and clocks set them apart.
     this.backoff =
         new ReconnectBackoff(

@@ -80,11 +80,10 @@ final class GatedStatistics {
             alive,
             (table, columns) -> {
               ExactRelease release = ExactRelease.ofStatistics(job, sitePolicy, table, columns);
-              // A trainer does not know the run, so the job's name stands for it.
               if (leaves) {
-                gate.admit(job.name(), release, true);
+                gate.admit(release);
               } else {
-                gate.check(job.name(), release);
+                gate.check(release);
               }
             });
       } catch (UserErrorException e) {

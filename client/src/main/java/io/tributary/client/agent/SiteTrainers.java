@@ -18,6 +18,7 @@ import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.LocalUpdate;
+import io.tributary.client.train.NetworkTrainer;
 import io.tributary.client.train.Outlook;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskControl;
@@ -299,7 +300,12 @@ public final class SiteTrainers implements LocalTrainer {
             homeOrNull,
             audit,
             job -> data(trainer, job),
-            job -> reader(trainer, job).map(ModelTrainer::plannedData));
+            job -> reader(trainer, job).map(ModelTrainer::plannedData),
+            job ->
+                (trainer instanceof SiteTrainers own ? own.trainer(job) : trainer)
+                        instanceof NetworkTrainer network
+                    ? network.persons()
+                    : Optional.empty());
     if (homeOrNull != null && trainer instanceof SiteTrainers own) {
       own.statistics.passThrough(gate);
     }

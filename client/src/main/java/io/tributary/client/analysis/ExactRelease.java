@@ -1,101 +1,110 @@
 package io.tributary.client.analysis;
 
+import io.tributary.client.analysis.UsedRows.RowSet;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.site.SiteTexts;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableExamples;
 import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Trait;
+import io.tributary.common.runtime.Derived;
+import io.tributary.common.store.Sha256;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
-/** The exact sums that one job asks of a table. Their rows are sketched when first needed. */
+/** What one job takes from a site's records without noise. They are sketched when first needed. */
 @NullMarked
 public final class ExactRelease {
+  private static final Derived<Map<String, RowSet>> SETS = new Derived<>();
+
   final JobSpec job;
   final SitePolicy policy;
-
-  /** Is the same object for as long as the job and its rows are the same. */
-  final Object reading;
-
   private Supplier<UsedRows> rows;
 
-  ExactRelease(JobSpec job, SitePolicy policy, Object reading, Supplier<UsedRows> rows) {
+  ExactRelease(JobSpec job, SitePolicy policy, Supplier<UsedRows> rows) {
     this.job = job;
     this.policy = policy;
-    this.reading = reading;
     this.rows = rows;
   }
 
-  /** Returns that of the first statistics of these columns. */
+  private static ExactRelease ofSets(
+      JobSpec job, SitePolicy policy, Supplier<Map<String, RowSet>> sets) {
+    return new ExactRelease(job, policy, () -> new UsedRows(sets.get(), null, job.dataset(), null));
+  }
+
+  /** Returns that of the statistics of these columns. */
   public static ExactRelease ofStatistics(
       JobSpec job, SitePolicy policy, Table table, List<String> columns) {
-    return new ExactRelease(
+    return ofSets(
+        job, policy, () -> new TableSketches(table).of(IntStream.range(0, table.rows()), columns));
+  }
+
+  /** Whether a job fits or scores a model without noise. */
+  static boolean isOfModel(JobSpec job) {
+    return !job.protectsRecords() && !job.asksStatistics() && !job.method().isAnalysis();
+  }
+
+  /** Returns that of such a job. It is empty if only a trainer of the site's own knows the data. */
+  public static Optional<ExactRelease> ofModel(
+      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
+    if (!isOfModel(job) || job.model().external() != null) {
+      return Optional.empty();
+    }
+    SiteData data = source.apply(job).orElse(null);
+    if (data instanceof SiteTexts texts) {
+      return Optional.of(
+          ofSets(
+              job,
+              policy,
+              () -> SETS.get(data, "", () -> RecordSketches.of(texts.texts().store()))));
+    } else if (data != null && data.images().isPresent()) {
+      return Optional.of(
+          ofSets(
+              job, policy, () -> SETS.get(data, "", () -> RecordSketches.of(data.images().get()))));
+    } else if (data instanceof SiteTable site && job.modelConfig() instanceof TableConfig) {
+      TableExamples examples = site.examples(job, true, toldByThePlan -> {});
+      if (examples.check().refusal() != null) {
+        throw new TaskRefusedException(examples.check().refusal());
+      }
+      int cell = smallestCell(job, policy);
+      Supplier<Map<String, RowSet>> sets =
+          () -> new TableSketches(site.table()).of(examples, job.seed(), cell);
+      return Optional.of(ofSets(job, policy, () -> SETS.get(examples, cell, sets)));
+    } else if (Trait.POOLED_CELLS.holdsFor(job) && Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
+      throw new TaskRefusedException(
+          "this site's own trainer reads the table, so its cells cannot be counted for privacy.least-cell",
+          Outlook.UNSUITED.cause(null));
+    }
+    return Optional.empty();
+  }
+
+  static ExactRelease ofNetwork(JobSpec job, SitePolicy policy, long[] persons) {
+    return ofSets(job, policy, () -> RecordSketches.ofNumbers(persons));
+  }
+
+  /** Of a trainer of the site's own, only the number of examples under one split is known. */
+  static ExactRelease ofCount(JobSpec job, SitePolicy policy, long examples) {
+    String program = job.model().external() == null ? "" : job.model().external().program();
+    String split =
+        Sha256.hex(
+            ConfigReader.toCanonicalJson(
+                List.of(Objects.toString(job.dataset()), program, job.data(), job.seed())));
+    return ofSets(
         job,
         policy,
-        table,
-        () ->
-            new UsedRows(
-                new TableSketches(table).of(IntStream.range(0, table.rows()), columns),
-                null,
-                job.dataset(),
-                null));
-  }
-
-  /** Returns that of a job which solves a table's model exactly, and is empty for any other. */
-  public static Optional<ExactRelease> ofSolving(
-      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
-    return ofSolving(job, policy, source, UsedRows.UNKNOWN_SITES);
-  }
-
-  /**
-   * The same with the sites in its totals. A plan asks about forms of a job that will never run, so
-   * only a task knows them.
-   */
-  static Optional<ExactRelease> ofSolving(
-      JobSpec job,
-      SitePolicy policy,
-      Function<JobSpec, Optional<SiteData>> source,
-      @Nullable Long sites) {
-    if (!Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
-      return Optional.empty();
-    }
-    if (!(source.apply(job).orElse(null) instanceof SiteTable data)) {
-      if (Trait.POOLED_CELLS.holdsFor(job)) {
-        throw new TaskRefusedException(
-            "this site's own trainer reads the table, so its cells cannot be counted for privacy.least-cell",
-            Outlook.UNSUITED.cause(null));
-      } else if (Boolean.TRUE.equals(policy.refuseSimilarRows())) {
-        throw new TaskRefusedException(
-            "this site's own trainer reads the table, so policy.refuse-similar-rows cannot compare its rows: state local.head: trained",
-            Outlook.UNSUITED.cause(null));
-      }
-      return Optional.empty();
-    }
-    TableExamples examples = data.examples(job, policy.oneClass(), toldByThePlan -> {});
-    if (examples.check().refusal() != null) {
-      throw new TaskRefusedException(examples.check().refusal());
-    }
-    return Optional.of(
-        new ExactRelease(
-            job,
-            policy,
-            examples,
-            () ->
-                new UsedRows(
-                    new TableSketches(data.table())
-                        .of(examples, job.seed(), smallestCell(job, policy)),
-                    null,
-                    job.dataset(),
-                    sites)));
+        () -> Map.of("examples" + UsedRows.IN + split, RecordSketches.ofCount(examples)));
   }
 
   /** Only in the totals of all sites can a smaller class or value have sums of its own. */
@@ -107,9 +116,5 @@ public final class ExactRelease {
     UsedRows known = rows.get();
     rows = () -> known; // lets go of the table
     return known;
-  }
-
-  boolean refusesSimilarRows() {
-    return Boolean.TRUE.equals(policy.refuseSimilarRows());
   }
 }

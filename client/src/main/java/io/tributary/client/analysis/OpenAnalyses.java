@@ -59,7 +59,7 @@ public final class OpenAnalyses {
       analysis.requireRules();
     }
     freezer.freeze(order, analysis.fingerprint(), policy);
-    gate.admit(key.run(), analysis.release(), order.id().round() > 0);
+    gate.admit(analysis.release());
     open.put(key, analysis);
     return analysis;
   }

@@ -6,89 +6,99 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.analysis.StateCodec;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.store.DurableFiles;
-import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The {@link UsedRows} of every exact release, in {@code used-rows/} of a site's home. An analysis
- * has the file {@code RUN}. Other rows are in {@code RUN+HASH}, so a run that meets a changed table
- * keeps both.
+ * The {@link UsedRows} of every exact release, in {@code used-rows/} of a site's home. The file
+ * {@code RUN} has those that a run began with, and {@code RUN+last} those of a run whose data has
+ * changed since. Earlier versions also wrote {@code RUN+HASH}.
  */
 @NullMarked
 record ReleaseFiles(Path directory) {
+  private static final String LAST = "+last";
   private static final int MAX_BYTES = 8 << 20;
   private static final StateCodec<UsedRows> CODEC = StateCodec.json(UsedRows.class);
 
-  /** Says which earlier release, the newest first, differs from these rows by a few persons. */
-  Optional<String> similar(UsedRows rows, int leastCell) {
-    if (Files.notExists(directory)) {
-      return Optional.empty();
-    }
-    try {
-      for (Path file : SiteHome.newestFirst(directory, "*")) {
-        String name = file.getFileName().toString();
-        if (name.endsWith(DurableFiles.TEMPORARY_SUFFIX)) {
-          continue;
-        }
-        UsedRows earlier = read(file);
-        Optional<String> difference = rows.smallDifference(earlier, leastCell);
-        if (difference.isPresent()) {
-          return Optional.of(
-              "%s of the %s %s, which this site has answered. The two results together can expose those patients"
-                  .formatted(
-                      difference.get(),
-                      earlier.isOfAnalysis() ? "analysis" : "job",
-                      name.replaceFirst("\\+.*", "")));
-        }
+  /** An earlier run, and which of its sets differs by a few persons, in words for the site. */
+  record Near(String run, String difference) {}
+
+  /** Finds the newest other run whose rows differ from these by a few persons. */
+  Optional<Near> near(String run, UsedRows rows, int leastCell) {
+    Set<String> fresh = rows.parts();
+    Set<Path> near = new HashSet<>();
+    List<Path> files = files("*");
+    for (Path file : files) {
+      UsedRows earlier = read(file);
+      // What has left once shows nothing new. But nobody was asked about a change within a run.
+      if (runOf(file).equals(run) || !file.toString().endsWith(LAST)) {
+        fresh.removeAll(rows.partsEqualTo(earlier));
       }
-      return Optional.empty();
-    } catch (IOException e) {
-      throw unreadable(e);
+      if (!runOf(file).equals(run) && rows.smallDifference(earlier, leastCell).isPresent()) {
+        near.add(file);
+      }
     }
+    return files.stream()
+        .filter(near::contains)
+        .flatMap(file ->
+            rows
+                .smallDifference(read(file), leastCell, fresh)
+                .map(difference -> new Near(runOf(file), difference))
+                .stream())
+        .findFirst();
   }
 
-  boolean hasAnalysis(String run) {
+  /** Returns what is known of a run's rows. */
+  List<UsedRows> of(String run) {
+    return files("{%s,%1$s+*}".formatted(run)).stream().map(ReleaseFiles::read).toList();
+  }
+
+  boolean has(String run) {
     return Files.exists(directory.resolve(run));
   }
 
-  /**
-   * Whether a run has released these rows already. {@link FrozenRows} holds an analysis to its own.
-   */
-  boolean has(String run, UsedRows rows) {
+  void keep(String run, UsedRows rows) throws IOException {
+    Path first = directory.resolve(run);
+    if (!has(run)) {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      SiteHome.requireRoom(directory, "sketches", "*");
+      DurableFiles.syncDirectory(directory.getParent());
+      DurableFiles.writeOwnerOnly(first, Outbox.sealed(CODEC.encode(rows)));
+    } else if (!read(first).equals(rows)) {
+      DurableFiles.writeOwnerOnly(directory.resolve(run + LAST), Outbox.sealed(CODEC.encode(rows)));
+    }
+  }
+
+  private List<Path> files(String names) {
     try {
-      return Files.exists(fileOf(run, rows));
+      return Files.notExists(directory)
+          ? List.of()
+          : SiteHome.newestFirst(directory, names).stream()
+              .filter(file -> !file.toString().endsWith(DurableFiles.TEMPORARY_SUFFIX))
+              .toList();
     } catch (IOException e) {
       throw unreadable(e);
     }
   }
 
-  /** The same for a check, which does not know the sites of a solve. */
-  boolean hasBegun(String run, UsedRows rows) {
-    return has(run, rows) || has(run, rows.ofOneSite());
+  private static String runOf(Path file) {
+    return String.valueOf(file.getFileName()).replaceFirst("\\+.*", "");
   }
 
-  void keep(String run, UsedRows rows) throws IOException {
-    DurableFiles.createOwnerOnlyDirectories(directory);
-    SiteHome.requireRoom(directory, "sketches", "*");
-    DurableFiles.syncDirectory(directory.getParent());
-    DurableFiles.writeOwnerOnly(fileOf(run, rows), Outbox.sealed(CODEC.encode(rows)));
-  }
-
-  private Path fileOf(String run, UsedRows rows) throws IOException {
-    return directory.resolve(
-        rows.isOfAnalysis() ? run : run + "+" + Sha256.hex(CODEC.encode(rows)).substring(0, 16));
-  }
-
-  private static UsedRows read(Path file) throws IOException {
+  private static UsedRows read(Path file) {
     try {
       return CODEC.decode(Outbox.unsealed(BoundedFile.read(file, MAX_BYTES)));
     } catch (Outbox.DamagedException e) {
       throw new TaskRefusedException(
           "used-rows/" + file.getFileName() + " in this site's home is damaged: restore it", e);
+    } catch (IOException e) {
+      throw unreadable(e);
     }
   }
 

@@ -1,8 +1,10 @@
 package io.tributary.client.analysis;
 
+import io.tributary.client.analysis.OpenedTotals.Total;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.home.RepeatQuestions;
 import io.tributary.client.terms.RecentKeys;
 import io.tributary.client.terms.TaskOrder;
 import io.tributary.client.train.Outlook;
@@ -10,20 +12,26 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.data.CommonValues;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.program.Stage;
 import io.tributary.common.program.Trait;
+import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.SiteCheck;
+import io.tributary.common.wire.TaskId;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -31,32 +39,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every exact release of a table passes here before its first sum leaves. Two releases that differ
- * by a few persons show them by subtraction, so the gate compares each with all earlier ones, of
- * any kind. It then warns, or refuses under {@code policy.refuse-similar-rows}.
+ * Every release without noise passes here before it leaves. It is a <em>near repeat</em> if its
+ * difference to an earlier one could show a few persons, or one or two sites. A near repeat waits
+ * for a person, unless the site requires nothing. See docs/reference/exact-sums.md.
  */
 @NullMarked
 public final class ReleaseGate {
   /** That of a simulated site, which remembers nothing. */
   public static final ReleaseGate NONE = new ReleaseGate(null);
 
-  /** The name of the audit's line and of the event. */
-  private static final String SIMILAR_ROWS = "similar-rows";
+  /** The fewest sites that a masked total needs. */
+  private static final int LEAST_SITES = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(ReleaseGate.class);
 
-  private final @Nullable ReleaseFiles files;
+  /** A trainer that checks a job knows neither its run nor its digest. */
+  private static final ScopedValue<List<ExactRelease>> EXAMINED = ScopedValue.newInstance();
+
+  private record Home(ReleaseFiles files, OpenedTotals totals, RepeatQuestions questions) {}
+
+  private final @Nullable Home home;
   private final Audit audit;
   private final Function<JobSpec, Optional<SiteData>> newest;
   private final Function<JobSpec, Optional<SiteData>> planned;
-  private final Set<String> told = RecentKeys.set();
+  private final Function<JobSpec, Optional<long[]>> networks;
 
-  /** Each run's last reading that has passed, so that its next task need not sketch it again. */
-  private final Map<String, WeakReference<Object>> passed = RecentKeys.map();
+  /** The digest of each run's rows that are on disk, so that its next task compares nothing. */
+  private final Map<String, Long> kept = Collections.synchronizedMap(RecentKeys.map());
+
+  /** A request to open a total does not say what it is of. */
+  private final Map<String, Stage> stages = Collections.synchronizedMap(RecentKeys.map());
+
+  private volatile @Nullable TaskOrder atHand;
 
   /** Creates a gate without an audit, for a caller that brings each release. */
   public ReleaseGate(@Nullable Path home) {
-    this(home, Audit.NONE, job -> Optional.empty(), job -> Optional.empty());
+    this(
+        home,
+        Audit.NONE,
+        job -> Optional.empty(),
+        job -> Optional.empty(),
+        job -> Optional.empty());
   }
 
   /**
@@ -65,47 +88,46 @@ public final class ReleaseGate {
    * @param home null in a simulation
    * @param newest the data that a new job would read
    * @param planned the data that the task at hand reads
+   * @param networks a hash of each person in the table of a job's network
    */
   public ReleaseGate(
       @Nullable Path home,
       Audit audit,
       Function<JobSpec, Optional<SiteData>> newest,
-      Function<JobSpec, Optional<SiteData>> planned) {
-    this.files = home == null ? null : new ReleaseFiles(home.resolve("used-rows"));
+      Function<JobSpec, Optional<SiteData>> planned,
+      Function<JobSpec, Optional<long[]>> networks) {
+    this.networks = networks;
+    this.home =
+        home == null
+            ? null
+            : new Home(
+                new ReleaseFiles(home.resolve("used-rows")),
+                new OpenedTotals(home),
+                new RepeatQuestions(home, audit));
     this.audit = audit;
     this.newest = newest;
     this.planned = planned;
   }
 
-  /** Tells a steward which earlier release would expose a few persons together with this one. */
+  /** Tells a steward which earlier release would show a few persons together with this one. */
   public Optional<String> warning(ExactRelease release) {
-    return similar(release).map(found -> found + ".");
+    return near("", release)
+        .map(near ->
+            "%s of the job %s, and the two results together can show those persons. So the job waits for `tributary client approve`."
+                .formatted(near.difference(), near.run()));
   }
 
-  /** Says why the policy refuses a release after the earlier ones, if it does. */
-  public Optional<String> refusal(ExactRelease release) {
-    return release.refusesSimilarRows()
-        ? similar(release).map(any -> reason(release))
-        : Optional.empty();
-  }
-
-  /** Returns the values that a job lacks, as far as the policy lets their names leave. */
+  /** Returns the values that a job lacks, unless their names would be a near repeat. */
   public Map<String, List<String>> commonValues(JobSpec job, SitePolicy policy, SiteTable data) {
     Map<String, List<String>> values =
         new TreeMap<>(
             CommonValues.of(job, data, Math.max(SiteCheck.LEAST_COUNT, policy.leastCell())));
-    String label = SiteValues.label(job);
-    if (Boolean.FALSE.equals(policy.sendLabels())) {
-      values.remove(label);
-    }
+    List<String> columns =
+        Stream.concat(values.keySet().stream(), Stream.of(SiteValues.label(job)))
+            .distinct()
+            .toList();
     if (values.isEmpty()
-        || refusal(
-                ExactRelease.ofStatistics(
-                    job,
-                    policy,
-                    data.table(),
-                    Stream.concat(values.keySet().stream(), Stream.of(label)).distinct().toList()))
-            .isPresent()) {
+        || near("", ExactRelease.ofStatistics(job, policy, data.table(), columns)).isPresent()) {
       return Map.of();
     }
     audit.note(
@@ -115,121 +137,195 @@ public final class ReleaseGate {
 
   /** Whether this site has begun to answer this run of an analysis. */
   public boolean hasAnalysis(String run) {
-    return files != null && files.hasAnalysis(run);
-  }
-
-  /** Refuses as a task would, and remembers nothing. The run is null for {@code job check}. */
-  public void check(@Nullable String run, ExactRelease release) {
-    if (files != null
-        && release.refusesSimilarRows()
-        && (run == null || !files.hasBegun(run, release.rows()))) {
-      compare(run, release);
-    }
-  }
-
-  /** Checks a job that a trainer has accepted, if it solves a table's model. */
-  public SiteCheck checkSolving(
-      @Nullable String run, JobSpec job, SitePolicy policy, SiteCheck found) {
-    if (files != null && found.refusal() == null) {
-      ExactRelease.ofSolving(job, policy, newest).ifPresent(release -> check(run, release));
-    }
-    return found;
+    return home != null && home.files.has(run);
   }
 
   public Optional<SiteData> plannedData(JobSpec job) {
     return planned.apply(job);
   }
 
-  /** Admits a task, if its job solves a table's model. */
-  public void admitSolving(TaskOrder order, SitePolicy policy) {
-    if (files != null) {
-      JobSpec job = order.terms().job();
-      // No row of a solve with pooled cells leaves before the roll call has found its sites.
-      long sites =
-          order.stage().kind() == Stage.Kind.ROLL_CALL
-              ? UsedRows.UNKNOWN_SITES
-              : order.stage().pool().seed();
-      boolean pooled = Trait.POOLED_CELLS.holdsFor(job);
-      boolean leaves = pooled ? sites != UsedRows.UNKNOWN_SITES : order.id().round() > 0;
-      ExactRelease.ofSolving(job, policy, planned, pooled ? sites : null)
-          .ifPresent(release -> admit(order.id().runId(), sites, release, leaves));
+  /** Examines an announced run, and asks a person if a {@link #check} finds a near repeat. */
+  public <T> T examining(String run, Digest job, Supplier<T> examination) {
+    List<ExactRelease> releases = new ArrayList<>();
+    T found = ScopedValue.where(EXAMINED, releases).call(examination::get);
+    if (home != null && releases.stream().allMatch(release -> passes(run, job, release))) {
+      home.questions.withdraw(job.hex(), RepeatQuestions.Kind.REPEAT);
     }
+    return found;
+  }
+
+  /** Says what a job would release. Outside {@link #examining}, nobody is asked about it. */
+  public void check(ExactRelease release) {
+    if (EXAMINED.isBound()) {
+      EXAMINED.get().add(release);
+    }
+  }
+
+  /** The same for a model's job that a trainer has checked. */
+  public SiteCheck checkSolving(
+      @Nullable String run, JobSpec job, SitePolicy policy, SiteCheck found) {
+    if (found.refusal() == null) {
+      ofModel(job, policy, newest, Objects.requireNonNullElse(found.usableRows(), 0L))
+          .ifPresent(this::check);
+    }
+    return found;
+  }
+
+  /** Refuses an offered task for as long as it waits for a person, and remembers nothing. */
+  public void requireNoRepeat(TaskOrder order, SitePolicy policy) {
+    if (policy.require() != Requirement.NOTHING) {
+      ofTask(order, policy).ifPresent(release -> admit(order, release, false));
+    }
+  }
+
+  /** Lets a task begin, on its thread. Statistics and analyses then bring their own release. */
+  public void begin(TaskOrder order, SitePolicy policy) {
+    if (home != null) {
+      atHand = order;
+      stages.put(stepOf(order.id()), order.stage());
+      ofTask(order, policy).ifPresent(this::admit);
+    }
+  }
+
+  /** Compares the rows of the task at hand, and has them on disk before anything leaves. */
+  public void admit(ExactRelease release) {
+    if (home != null) {
+      TaskOrder order = Objects.requireNonNull(atHand);
+      admit(order, release, order.id().round() > 0 || release.job.rounds() == 0);
+    }
+  }
+
+  private void admit(TaskOrder order, ExactRelease release, boolean leaves) {
+    String run = order.id().runId();
+    if (home == null || Objects.equals(kept.get(run), release.rows().digest())) {
+      return;
+    }
+    if (!passes(run, order.jobDigest(), release)) {
+      throw new TaskRefusedException(
+          "this site waits for the approval of a near repeat", Outlook.PASSING.cause(null));
+    }
+    try {
+      if (leaves) {
+        home.files.keep(run, release.rows());
+        kept.put(run, release.rows().digest());
+      }
+    } catch (IOException e) {
+      LOG.error("run={} cannot remember its rows: {}", run, e.toString());
+      throw new TaskRefusedException(
+          "this site cannot write used-rows/ in its home: its log says why",
+          Outlook.PASSING.cause(e));
+    }
+  }
+
+  private Optional<ExactRelease> ofTask(TaskOrder order, SitePolicy policy) {
+    JobSpec job = order.terms().job();
+    return order.terms().privacy() != null
+        ? Optional.empty()
+        : ofModel(job, policy, planned, order.terms().plan().exampleCount());
+  }
+
+  private Optional<ExactRelease> ofModel(
+      JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> data, long examples) {
+    return home == null || !ExactRelease.isOfModel(job)
+        ? Optional.empty()
+        : ExactRelease.ofModel(job, policy, data)
+            .or(() ->
+                networks.apply(job).map(persons -> ExactRelease.ofNetwork(job, policy, persons)))
+            .or(() -> Optional.of(ExactRelease.ofCount(job, policy, examples)));
+  }
+
+  private Optional<ReleaseFiles.Near> near(String run, ExactRelease release) {
+    return home == null || release.policy.require() == Requirement.NOTHING
+        ? Optional.empty()
+        : home.files.near(run, release.rows(), release.policy.leastCell());
+  }
+
+  /** The question names neither a count nor a column, because the coordinator hears it. */
+  private boolean passes(String run, Digest job, ExactRelease release) {
+    return near(run, release)
+        .map(near ->
+            "its difference to the job %s could show fewer than %s persons"
+                .formatted(near.run(), release.policy.leastCell()))
+        .map(sentence -> isApproved(job, release.job, sentence))
+        .orElse(true);
+  }
+
+  private boolean isApproved(Digest digest, JobSpec job, String sentence) {
+    return Objects.requireNonNull(home)
+        .questions
+        .ask(digest.hex(), job.name(), RepeatQuestions.Kind.REPEAT, sentence);
   }
 
   /**
-   * Compares a task's rows, and tells of a finding.
-   *
-   * @param leaves whether its sums leave now, so that the rows must be on disk first
+   * Lets this member help to open a total of these sites, or says why it waits. If this site's
+   * records are the same in two totals, it takes those of the other sites to be so too.
    */
-  public void admit(String run, ExactRelease release, boolean leaves) {
-    admit(run, UsedRows.UNKNOWN_SITES, release, leaves);
+  public Optional<String> objectionToTotal(
+      TaskId task, JobSpec job, Digest digest, Digest base, List<String> sites, SitePolicy policy)
+      throws IOException {
+    Stage stage = stages.get(stepOf(task));
+    if (home == null
+        || job.protectsRecords()
+        || (stage != null && stage.kind() == Stage.Kind.ROLL_CALL)) {
+      return Optional.empty();
+    }
+    boolean sums =
+        job.method().isAnalysis()
+            || Trait.EXACT_TABLE_MODEL.holdsFor(job)
+            || (stage == null
+                ? Trait.SINGLE_PASS.holdsFor(job)
+                : stage.isExchange() && stage.kind() != Stage.Kind.SCORES);
+    String name =
+        sums && task.kind() == TaskId.Kind.TRAIN
+            ? OpenedTotals.SUMS
+            : OpenedTotals.from(task.kind(), task.round(), base);
+    home.totals.recallEarlierThan(task.runId(), home.files);
+    Total total = new Total(task.runId(), sites.stream().sorted().toList());
+    List<Total> earlier = home.totals.read(name);
+    if (earlier.contains(total)) {
+      return Optional.empty();
+    }
+    Optional<String> objection =
+        policy.require() == Requirement.NOTHING
+            ? Optional.empty()
+            : shownBy(total, earlier, home.files).filter(why -> !isApproved(digest, job, why));
+    if (objection.isEmpty()) {
+      home.totals.add(name, total);
+    }
+    return objection;
   }
 
-  private synchronized void admit(String run, long sites, ExactRelease release, boolean leaves) {
-    WeakReference<Object> last = passed.get(run + "+" + sites);
-    if (files == null || (last != null && last.refersTo(release.reading))) {
-      return;
-    }
-    if (!files.has(run, release.rows())) {
-      compare(run, release);
-      if (!leaves) {
-        return;
+  private static Optional<String> shownBy(Total total, List<Total> earlier, ReleaseFiles files) {
+    List<UsedRows> own = files.of(total.run());
+    Set<String> shown = new HashSet<>();
+    Optional<String> unknown = Optional.empty();
+    for (Total other : earlier.reversed()) {
+      Set<String> apart = total.apartFrom(other);
+      if (apart.size() >= LEAST_SITES && !other.sites().isEmpty()) {
+        continue;
       }
-      try {
-        files.keep(run, release.rows());
-      } catch (IOException e) {
-        LOG.error("run={} cannot remember its rows: {}", run, e.toString());
-        throw new TaskRefusedException(
-            "this site cannot write used-rows/ in its home: its log says why",
-            Outlook.PASSING.cause(e));
+      List<UsedRows> its = files.of(other.run());
+      if (!own.isEmpty()
+          && !its.isEmpty()
+          && own.stream().noneMatch(rows -> its.stream().anyMatch(rows::sharesASetWith))) {
+        continue;
+      }
+      if (apart.isEmpty()) {
+        return Optional.empty(); // such a total is known already
+      } else if (other.sites().isEmpty()) {
+        unknown = Optional.of(other.run());
+      } else {
+        shown.addAll(apart);
       }
     }
-    passed.put(run + "+" + sites, new WeakReference<>(release.reading));
+    return shown.isEmpty()
+        ? unknown.map(
+            "the job %s, from before this site's upgrade, may have had a site more or fewer, whose sums would show"
+                ::formatted)
+        : Optional.of(RepeatQuestions.aboutSites(shown));
   }
 
-  private Optional<String> similar(ExactRelease release) {
-    return files == null
-        ? Optional.empty()
-        : files.similar(release.rows(), release.policy.leastCell());
-  }
-
-  private void compare(@Nullable String run, ExactRelease release) {
-    Optional<String> found = similar(release);
-    if (found.isEmpty()) {
-      return;
-    }
-    if (run == null) {
-      LOG.info("job={} {}", release.job.name(), found.get());
-    } else {
-      tell(run, release, found.get());
-    }
-    if (release.refusesSimilarRows()) {
-      throw new TaskRefusedException(reason(release), Outlook.LASTING.cause(null));
-    }
-  }
-
-  /** It names neither a count nor a column, because the coordinator hears it. */
-  private static String reason(ExactRelease release) {
-    return "this site's policy.refuse-similar-rows forbids rows, sites or curves that differ by only a few from those of an earlier job: ask the site, whose log names it. "
-        + (release.job.method().isAnalysis()
-            ? "Only jobs that share analysis.complete from the first one on avoid this"
-            : "Wait for all sites or for many more rows, or train with differential privacy");
-  }
-
-  private synchronized void tell(String run, ExactRelease release, String warning) {
-    if (!told.add(run + warning)) {
-      return;
-    }
-    String job = release.job.name();
-    boolean refused = release.refusesSimilarRows();
-    String message =
-        "Job %s is %s: %s"
-            .formatted(
-                job,
-                refused ? "refused" : "taken, since policy.refuse-similar-rows is not set",
-                warning);
-    LOG.warn("{}", message);
-    audit.require("site", SIMILAR_ROWS, "name", job, "refused", refused, "reason", warning);
-    audit.event(SIMILAR_ROWS, job, message);
+  private static String stepOf(TaskId task) {
+    return task.runId() + " " + task.kind() + " " + task.round();
   }
 }

@@ -60,10 +60,7 @@ public final class SiteAnalysis<S> {
     fingerprint = rows.fingerprint();
     release =
         new ExactRelease(
-            job,
-            policy,
-            rows,
-            () -> usedRows(new SiteTable(columns.table(), columns.rows()), policy));
+            job, policy, () -> usedRows(new SiteTable(columns.table(), columns.rows()), policy));
   }
 
   /** Reads the table, and logs what is wrong with it. */
@@ -100,7 +97,7 @@ public final class SiteAnalysis<S> {
     if (found.refusal() == null) {
       SiteAnalysis<?> analysis = open(job, policy, columns);
       analysis.requireRules();
-      gate.check(run, analysis.release);
+      gate.check(analysis.release);
     }
     return job.masksUpdates() ? Kinds.with(found, "usable-rows", null) : found;
   }
@@ -141,7 +138,6 @@ public final class SiteAnalysis<S> {
             inTable,
             read,
             f -> selected.column(read.get(f).name()),
-            0,
             ExactRelease.smallestCell(job, policy)));
     UsedRows used = UsedRows.of(rules, rows).with(cells, job.dataset());
     return AnalysisProgram.plan(job).has(AnalysisFormat.V3) ? used.inFormat3() : used;

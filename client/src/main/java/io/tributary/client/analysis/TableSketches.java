@@ -58,15 +58,10 @@ final class TableSketches {
    *
    * @param features all that the job reads, the label first
    * @param valuesOf gives a category's value in each of the rows, by the category's place
-   * @param split is equal for jobs that hold out the same rows
    * @param minPersons of a value that has sums of its own
    */
   Map<String, RowSet> byValue(
-      int[] rows,
-      List<Feature> features,
-      IntFunction<double[]> valuesOf,
-      long split,
-      int minPersons) {
+      int[] rows, List<Feature> features, IntFunction<double[]> valuesOf, int minPersons) {
     long[] whole = new long[table.rows()];
     long ofColumns = 0;
     List<String> names = features.stream().map(Feature::name).toList();
@@ -92,14 +87,13 @@ final class TableSketches {
                 places.getOrDefault((double) value, List.of()).stream().mapToInt(i -> rows[i]));
         if (persons.length >= minPersons) {
           sets.put(
-              "%s%s = %s%s%08x/%08x"
+              "%s%s = %s%s%08x/00000000"
                   .formatted(
                       UsedRows.WITH,
                       Words.nameKey(table.names().get(column)),
                       Words.valueKey(words.get(value)),
                       UsedRows.IN,
-                      (int) ofColumns,
-                      (int) split),
+                      (int) ofColumns),
               set(persons, whole, ofColumn));
         }
       }
@@ -107,7 +101,7 @@ final class TableSketches {
     return sets;
   }
 
-  /** Returns the sets of a solved model. */
+  /** Returns the sets of a model. */
   Map<String, RowSet> of(TableExamples examples, long seed, int minPersons) {
     int[][] usable = byPerson(IntStream.of(examples.reading().usable()));
     int[] features = columns(examples.config().features().stream().map(Feature::name).toList());
@@ -131,12 +125,12 @@ final class TableSketches {
         set(byPerson(IntStream.of(training)), whole));
     List<Feature> read = new ArrayList<>(examples.config().features());
     read.add(0, examples.config().label().column());
+    int[] all = examples.reading().usable();
     sets.putAll(
         byValue(
-            training,
+            all,
             read,
-            f -> examples.reading().column(training, Math.floorMod(f - 1, read.size())),
-            examples.heldOut().count() > 0 ? split : 0,
+            f -> examples.reading().column(all, Math.floorMod(f - 1, read.size())),
             minPersons));
     return sets;
   }

@@ -11,45 +11,43 @@ import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.random.CounterRandom;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.DoubleStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which rows an exact release adds up. Two results whose rows differ by a few give those rows away
- * by subtraction, although each keeps to the disclosure rules.
+ * Which records an exact release adds up. Two results whose rows differ by a few give those rows
+ * away by subtraction, although each keeps to the disclosure rules.
  *
  * @param sets by what they are, such as "values of age"
  * @param curve the step and the group of survival curves, which decide how they are thinned; else
  *     null
  * @param dataset null for the default one
- * @param sites stands for those in the totals of a solve with pooled cells; else null
+ * @param sites only in the files of earlier versions
  */
 record UsedRows(
     Map<String, RowSet> sets,
     @Nullable String curve,
     @Nullable String dataset,
     @Nullable Long sites) {
-  /** The sites of a solve that is only asked about, or whose roll call is still to come. */
-  static final long UNKNOWN_SITES = 0;
-
   /** Begins the name of the rows with one class or value. */
   static final String WITH = "rows with ";
 
-  /**
-   * Two hashes follow in that name: one of the job's columns, and after a slash one of its split.
-   */
+  /** What follows in a name says how the set was hashed, and is not shown. */
   static final String IN = " in ";
 
   static final String TRAINING = "training rows";
+  static final String TEXTS = "texts";
+  static final String IMAGES = "images";
 
+  private static final String CURVE = "curve";
   private static final String VALUES = "values of ";
   private static final String EVENTS = "events of ";
 
@@ -72,13 +70,6 @@ record UsedRows(
 
     long distance(RowSet other) {
       return table == other.table ? places.distance(other.places) : values.distance(other.values);
-    }
-
-    /** The same for values of other columns, of which only the number can be compared. */
-    long roughDistance(RowSet other) {
-      return table == other.table
-          ? places.distance(other.places)
-          : Math.abs(values.size() - other.values.size());
     }
   }
 
@@ -117,18 +108,6 @@ record UsedRows(
     return new UsedRows(all, curve, name, sites);
   }
 
-  UsedRows ofOneSite() {
-    return new UsedRows(sets, curve, dataset, null);
-  }
-
-  private boolean isOfSolve() {
-    return sets.keySet().stream().anyMatch(name -> name.startsWith(TRAINING));
-  }
-
-  boolean isOfAnalysis() {
-    return sets.containsKey("rows");
-  }
-
   private static String name(Variable variable) {
     return Words.nameKey(variable.name());
   }
@@ -165,73 +144,76 @@ record UsedRows(
         .toArray();
   }
 
-  /** How these differ by only a few from those of an earlier release, if they do. */
+  /** Returns the names of all that can differ from another release. */
+  Set<String> parts() {
+    Set<String> names = new HashSet<>(sets.keySet());
+    names.add(CURVE);
+    return names;
+  }
+
+  Set<String> partsEqualTo(UsedRows earlier) {
+    Set<String> names = new HashSet<>();
+    distancesTo(earlier)
+        .forEach((name, distance) -> {
+          if (distance == 0) {
+            names.add(name);
+          }
+        });
+    if (curve != null && curve.equals(earlier.curve) && names.containsAll(sets.keySet())) {
+      names.add(CURVE);
+    }
+    return names;
+  }
+
+  /** Whether some of this site's sums would cancel out of two totals. */
+  boolean sharesASetWith(UsedRows earlier) {
+    return partsEqualTo(earlier).stream()
+        .anyMatch(name -> sets.containsKey(name) && sets.get(name).values.size() > 0);
+  }
+
+  /** Changes whenever the rows do. */
+  long digest() {
+    return sets.values().stream().mapToLong(set -> set.values.digest()).sum();
+  }
+
   Optional<String> smallDifference(UsedRows earlier, int leastCell) {
-    if (Objects.equals(dataset, earlier.dataset)) {
-      return differenceByName(earlier, leastCell);
+    return smallDifference(earlier, leastCell, parts());
+  }
+
+  /** Says which of these parts differs by a few persons from an earlier release, if any does. */
+  Optional<String> smallDifference(UsedRows earlier, int leastCell, Set<String> parts) {
+    Map<String, Long> distances = distancesTo(earlier);
+    if (!Objects.equals(dataset, earlier.dataset)) {
+      // Another data set may hold the same persons, under any names. Only its values can show that.
+      Map<String, Long> nearest = nearestIn(earlier);
+      boolean sameColumn =
+          columns().anyMatch(own -> earlier.columns().anyMatch(its -> hasTableOf(own, its)));
+      if (!sameColumn && nearest.values().stream().allMatch(distance -> distance >= leastCell)) {
+        return Optional.empty();
+      }
+      nearest.forEach(distances::putIfAbsent);
     }
-    // Another data set may hold the same patients, under any names. Only its values can show that.
-    long[] distances =
-        columns().flatMapToLong(own -> earlier.distancesTo(own.getKey(), own.getValue())).toArray();
-    boolean sameColumn =
-        columns()
-            .anyMatch(own ->
-                earlier
-                    .columns()
-                    .anyMatch(other -> own.getValue().table == other.getValue().table));
-    if (!sameColumn && LongStream.of(distances).allMatch(distance -> distance >= leastCell)) {
-      return Optional.empty();
-    }
-    return differenceByName(earlier, leastCell)
-        .or(() ->
-            Optional.of(
-                    "its values differ by fewer than %s persons from those".formatted(leastCell))
-                .filter(any ->
-                    LongStream.of(distances)
-                        .anyMatch(distance -> Verdict.isSmall(distance, leastCell))));
-  }
-
-  private Stream<Map.Entry<String, RowSet>> columns() {
-    return sets.entrySet().stream()
-        .filter(set -> set.getKey().startsWith(VALUES) || set.getKey().startsWith(CELLS));
-  }
-
-  /** The distance of the nearest column here, if one can be compared. */
-  private LongStream distancesTo(String name, RowSet column) {
-    return columns()
-        .filter(own ->
-            own.getKey().equals(name)
-                || own.getValue().table == column.table
-                || !column.values.hasFewValues())
-        .mapToLong(own -> column.distance(own.getValue()))
-        .min()
-        .stream();
-  }
-
-  private Optional<String> differenceByName(UsedRows earlier, int leastCell) {
+    boolean manyChanged = distances.values().stream().anyMatch(distance -> distance >= leastCell);
     Optional<String> few =
-        sets.entrySet().stream()
-            .filter(set -> {
-              RowSet before = earlier.sets.get(set.getKey());
-              return before != null
-                  && !set.getKey().startsWith(WITH)
-                  && Verdict.isSmall(set.getValue().distance(before), leastCell);
-            })
-            .map(Map.Entry::getKey)
+        distances.keySet().stream()
+            .filter(name -> parts.contains(name) && Verdict.isSmall(distances.get(name), leastCell))
+            .filter(name -> !manyChanged || showsAmongMany(name, earlier))
             .min(
-                Comparator.comparing((String name) -> name.startsWith(EVENTS))
+                Comparator.comparing((String name) -> name.startsWith(WITH))
+                    .thenComparing(name -> name.startsWith(EVENTS))
                     .thenComparing(name -> name.startsWith(CELLS)))
             .map(name ->
-                "its %s differ by fewer than %s persons from those".formatted(name, leastCell))
-            .or(() -> differenceByValue(earlier, leastCell))
-            .or(() -> differenceInSites(earlier).filter(any -> leastCell > 1));
+                "its %s differ by fewer than %s persons from those"
+                    .formatted(
+                        name.contains(IN) ? name.substring(0, name.lastIndexOf(IN)) : name,
+                        leastCell));
     boolean otherCurve =
         leastCell > 1
+            && parts.contains(CURVE)
             && curve != null
             && earlier.curve != null
             && !curve.equals(earlier.curve)
-            && sets.keySet().stream()
-                .anyMatch(name -> name.startsWith(EVENTS) && earlier.sets.containsKey(name));
+            && distances.keySet().stream().anyMatch(name -> name.startsWith(EVENTS));
     return few.isEmpty() && otherCurve
         ? Optional.of(
             "its curves have another step, other groups or another format, so their counts may differ by a few events from those")
@@ -239,54 +221,57 @@ record UsedRows(
   }
 
   /**
-   * The sums are by class and value, so many other persons hide nobody. Other columns or another
-   * split change a few persons of nearly any rare value, so there only a single one counts.
+   * Sums are by class and value, so many other persons do not hide one who went. But among any new
+   * persons some class or value is rare, and a column of few values hardly changes if as many came
+   * as went.
    */
-  private Optional<String> differenceByValue(UsedRows earlier, int leastCell) {
-    Map<String, String> namesBefore = new HashMap<>();
-    earlier.values().forEach(name -> namesBefore.put(withoutHash(name), name));
-    return values()
-        .filter(name -> {
-          String nameBefore = namesBefore.get(withoutHash(name));
-          if (nameBefore == null) {
-            return false;
-          }
-          RowSet now = Objects.requireNonNull(sets.get(name));
-          RowSet before = Objects.requireNonNull(earlier.sets.get(nameBefore));
-          long distance =
-              name.regionMatches(0, nameBefore, 0, name.lastIndexOf('/'))
-                  ? now.values.distance(before.values)
-                  : now.roughDistance(before);
-          return Verdict.isSmall(
-              distance, name.equals(nameBefore) ? leastCell : Math.min(2, leastCell));
-        })
-        .findFirst()
-        .map(name ->
-            "its %s differ by fewer than %s persons from those"
-                .formatted(withoutHash(name), leastCell));
+  private boolean showsAmongMany(String name, UsedRows earlier) {
+    RowSet now = Objects.requireNonNull(sets.get(name));
+    RowSet before = earlier.sets.get(name);
+    return before == null
+        || now.table == before.table
+        || name.startsWith(TRAINING)
+        || (!now.values.covers(before.values)
+            && (name.startsWith(WITH) || !now.values.hasFewValues()));
   }
 
-  private Stream<String> values() {
-    return sets.keySet().stream().filter(name -> name.startsWith(WITH));
+  private Map<String, Long> distancesTo(UsedRows earlier) {
+    Map<String, Long> distances = new TreeMap<>();
+    sets.forEach((name, set) -> {
+      RowSet before = earlier.sets.get(name);
+      if (before != null) {
+        distances.put(
+            name,
+            name.startsWith(WITH) ? set.values.distance(before.values) : set.distance(before));
+      }
+    });
+    return distances;
   }
 
-  private static String withoutHash(String name) {
-    return name.substring(0, name.lastIndexOf(IN));
+  /** Returns each column's distance to the nearest earlier one that it can be compared with. */
+  private Map<String, Long> nearestIn(UsedRows earlier) {
+    Map<String, Long> nearest = new TreeMap<>();
+    columns()
+        .forEach(own ->
+            earlier
+                .columns()
+                .filter(its ->
+                    own.getKey().equals(its.getKey())
+                        || hasTableOf(own, its)
+                        || !own.getValue().values.hasFewValues())
+                .mapToLong(its -> own.getValue().distance(its.getValue()))
+                .min()
+                .ifPresent(distance -> nearest.put(own.getKey(), distance)));
+    return nearest;
   }
 
-  /** This site's unchanged part cancels out of two totals, and leaves that of the other sites. */
-  private Optional<String> differenceInSites(UsedRows earlier) {
-    boolean differ = !Objects.equals(sites, UNKNOWN_SITES) && !Objects.equals(sites, earlier.sites);
-    return differ && isOfSolve() && earlier.isOfSolve() && hasASetOf(earlier)
-        ? Optional.of(
-            "it has other sites or another seed, so a small site's rows may be all that its sums differ by from those")
-        : Optional.empty();
+  private static boolean hasTableOf(
+      Map.Entry<String, RowSet> one, Map.Entry<String, RowSet> other) {
+    return one.getValue().table == other.getValue().table;
   }
 
-  private boolean hasASetOf(UsedRows earlier) {
+  private Stream<Map.Entry<String, RowSet>> columns() {
     return sets.entrySet().stream()
-        .filter(set -> set.getValue().values.size() > 0 && earlier.sets.containsKey(set.getKey()))
-        .anyMatch(set ->
-            set.getValue().distance(Objects.requireNonNull(earlier.sets.get(set.getKey()))) == 0);
+        .filter(set -> Stream.of(VALUES, CELLS, TEXTS, IMAGES).anyMatch(set.getKey()::startsWith));
   }
 }

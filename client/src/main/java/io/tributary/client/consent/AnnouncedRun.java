@@ -3,6 +3,7 @@ package io.tributary.client.consent;
 import io.tributary.client.consent.JobExaminer.Finding;
 import io.tributary.client.data.files.FileChanges;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.v1.JobNews;
 import org.jspecify.annotations.NullMarked;
@@ -21,6 +22,12 @@ final class AnnouncedRun {
   final Digest digest;
   final String submittedBy;
 
+  /** The site for which the run's solve waits, or empty. */
+  final String lostSite;
+
+  /** Whether a person has let the solve go on without that site. */
+  boolean goesOn;
+
   /** Null if this site cannot read it. */
   @Nullable JobSpec job;
 
@@ -38,6 +45,7 @@ final class AnnouncedRun {
     json = news.getJobJson().toByteArray();
     digest = Digest.sha256(json);
     submittedBy = news.getSubmittedBy();
+    lostSite = SiteName.ifValid(news.getLostSite()).map(SiteName::value).orElse("");
   }
 
   Finding finding() {
@@ -63,7 +71,8 @@ final class AnnouncedRun {
   boolean isDue(long nowMillis) {
     return job != null
         && switch (finding.kind()) {
-          case FITS, NOT_ASKED, USED_UP -> false;
+          case FITS -> told != null && told.nearRepeat() && files != null && files.changed();
+          case NOT_ASKED, USED_UP -> false;
           case READING -> true;
           case POSTPONED, UNFIT, UNFIT_RECORDS, OVER_BUDGET ->
               reading || (files != null && files.changed()) || nowMillis >= nextRetryMillis;

@@ -1,6 +1,7 @@
 package io.tributary.client.consent;
 
 import io.tributary.client.consent.Approvals.Entry;
+import io.tributary.client.home.RepeatQuestions;
 import io.tributary.client.home.SiteHome;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.BoundedFile;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * jobs/DIGEST.refused   it was once refused in this federation, so its coordinator hears the decision
  * jobs/DIGEST.open      it was read from a file that leaves the cohort to the coordinator
  * jobs/DIGEST.covered   the digest of such a file, whose decision holds while the job has none
+ * jobs/DIGEST.taken     the policy has let it in, so it needs neither a reading nor an approval
  * </pre>
  */
 public final class ApprovalFiles {
@@ -42,6 +44,7 @@ public final class ApprovalFiles {
 
   private static final String OPEN = ".open";
   private static final String COVERED = ".covered";
+  private static final String TAKEN = ".taken";
   private static final int MAX_UNREAD = 64;
   private static final int SHORT_DIGITS = 12;
 
@@ -54,6 +57,7 @@ public final class ApprovalFiles {
   private final Path directory;
   private final Audit audit;
   private final LabelFiles labels;
+  private final RepeatQuestions questions;
 
   /** What a person has decided. Its reason travels to the coordinator; who it was stays here. */
   record Decision(String job, Boolean approved, String by, @Nullable String reason) {}
@@ -62,6 +66,7 @@ public final class ApprovalFiles {
     this.directory = home.resolve("jobs");
     this.audit = audit;
     this.labels = new LabelFiles(home, audit);
+    this.questions = new RepeatQuestions(home, audit);
   }
 
   Optional<Decision> decision(String digest) {
@@ -131,13 +136,14 @@ public final class ApprovalFiles {
    * @param submittedBy the coordinator's text; empty if it has not said, which keeps an earlier one
    */
   void ask(JobSpec job, String digest, byte[] json, String submittedBy) throws IOException {
-    if (job(digest).isPresent()) {
+    // The policy may have got a steward since it let the job in.
+    if (job(digest).isPresent() && !Files.deleteIfExists(directory.resolve(digest + TAKEN))) {
       keepSubmitter(digest, submittedBy);
       linkToFile(job, digest);
     } else {
       DurableFiles.createOwnerOnlyDirectories(directory);
       // Nobody needs to read the job that a file covers, so each such file makes room for one.
-      if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.{read,open}")
+      if (SiteHome.count(directory, "*.json") - SiteHome.count(directory, "*.{read,open,taken}")
           >= MAX_UNREAD) {
         throw new IOException(
             MAX_UNREAD + " jobs in " + directory + " are unread: read or delete some");
@@ -160,6 +166,17 @@ public final class ApprovalFiles {
                       Objects.toString(job.reference(), "not stated"), MAX_REFERENCE_IN_EVENT),
                   digest.substring(0, SHORT_DIGITS)));
     }
+  }
+
+  /** Keeps a job that needs no steward while it runs, so that a person can still decide on it. */
+  void take(String digest, byte[] json, String submittedBy) throws IOException {
+    if (Files.notExists(directory.resolve(digest + TAKEN)) || job(digest).isEmpty()) {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      SiteHome.requireRoom(directory, "jobs", "*" + TAKEN);
+      DurableFiles.writeOwnerOnly(directory.resolve(digest + TAKEN), new byte[0]);
+      DurableFiles.writeOwnerOnly(directory.resolve(digest + ".json"), json);
+    }
+    keepSubmitter(digest, submittedBy);
   }
 
   private void keepSubmitter(String digest, String submittedBy) throws IOException {
@@ -193,7 +210,9 @@ public final class ApprovalFiles {
     if (Files.notExists(directory)) {
       return;
     }
-    for (Path file : SiteHome.newestFirst(directory, "*.{labels*,refused,open,covered,seeds}")) {
+    for (Path file :
+        SiteHome.newestFirst(
+            directory, "*.{labels*,refused,open,covered,seeds,taken,repeat,lost,approved}")) {
       Files.delete(file);
     }
     for (Path file : SiteHome.newestFirst(directory, "*.{json,submitter,read,decision}")) {
@@ -218,6 +237,7 @@ public final class ApprovalFiles {
       Files.deleteIfExists(directory.resolve(digest + ".json"));
       Files.deleteIfExists(directory.resolve(digest + ".submitter"));
       Files.deleteIfExists(directory.resolve(digest + COVERED));
+      Files.deleteIfExists(directory.resolve(digest + TAKEN));
     }
   }
 
@@ -261,15 +281,20 @@ public final class ApprovalFiles {
 
   private Entry entry(JobSpec job, String digest) {
     Optional<Decision> made = decision(digest);
+    Optional<String> question = questions.open(digest);
+    boolean taken = Files.exists(directory.resolve(digest + TAKEN));
     return new Entry(
         job.name(),
         digest,
-        made.map(it -> it.approved() ? "approved" : "refused").orElse("waits"),
+        made.filter(it -> !it.approved() || question.isEmpty())
+            .map(it -> it.approved() ? "approved" : "refused")
+            .orElse(taken && question.isEmpty() ? "taken" : "waits"),
         made.map(Decision::by).orElse(null),
         made.map(Decision::reason).orElse(null),
         submitter(digest),
         job.purpose(),
-        job.reference());
+        job.reference(),
+        question.orElse(null));
   }
 
   /** The one job of that name, or whose digest begins so. */
@@ -280,6 +305,9 @@ public final class ApprovalFiles {
                 job.name().equals(word)
                     || (word.length() >= SHORT_DIGITS && job.digest().startsWith(word)))
             .toList();
+    if (found.stream().anyMatch(job -> job.question() != null)) {
+      found = found.stream().filter(job -> job.question() != null).toList();
+    }
     // A file and the jobs that it covers are one job to the steward.
     List<String> digests = found.stream().map(Entry::digest).toList();
     found =
@@ -315,7 +343,9 @@ public final class ApprovalFiles {
   }
 
   public void decideAs(String who, Entry job, boolean approved, @Nullable String reason) {
-    if (approved && !Files.exists(directory.resolve(job.digest() + ".read"))) {
+    if (approved
+        && !Files.exists(directory.resolve(job.digest() + ".read"))
+        && !Files.exists(directory.resolve(job.digest() + TAKEN))) {
       throw UserErrorException.refused(
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
               .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
@@ -327,6 +357,9 @@ public final class ApprovalFiles {
   public synchronized void decide(
       String who, Entry job, boolean approved, @Nullable String reason) {
     keepDecision(who, job, approved, reason);
+    if (approved && job.question() != null) {
+      questions.approve(job.digest(), job.question());
+    }
     // A refusal reaches the file too, or the same job could come back with another cohort.
     String file = approved ? job.digest() : fileOrOwn(job.digest());
     for (Entry other : list()) {
@@ -351,6 +384,8 @@ public final class ApprovalFiles {
       job.purpose(),
       "reference",
       job.reference(),
+      "near-repeat",
+      job.question(),
       "dataset",
       job(job.digest()).map(JobSpec::dataset).orElse(null)
     };

@@ -13,11 +13,13 @@ public final class Approvals {
   private final ApprovalFiles files;
 
   /**
-   * One job for people; its state is waits, approved or refused.
+   * One job for people; its state is waits, approved, refused, or taken if the policy has let it
+   * in.
    *
    * @param by who decided
    * @param submittedBy who asks, on the coordinator's word; null if it has not said
    * @param purpose null if the job states none, as its reference
+   * @param question what a near repeat could show, until that is approved; else null
    */
   public record Entry(
       String name,
@@ -27,7 +29,20 @@ public final class Approvals {
       String reason,
       String submittedBy,
       String purpose,
-      String reference) {}
+      String reference,
+      String question) {
+    public Entry(
+        String name,
+        String digest,
+        String state,
+        String by,
+        String reason,
+        String submittedBy,
+        String purpose,
+        String reference) {
+      this(name, digest, state, by, reason, submittedBy, purpose, reference, null);
+    }
+  }
 
   public Approvals(ApprovalFiles files) {
     this.files = files;

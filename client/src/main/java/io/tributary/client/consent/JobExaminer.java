@@ -1,6 +1,7 @@
 package io.tributary.client.consent;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.Digest;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -36,17 +37,13 @@ public interface JobExaminer {
   /** Why the site's file rules the job out, if it does. Reads no data. */
   Optional<String> objection(JobSpec job);
 
-  /** Why the job's first masked sum will be refused as a repeat, if that is certain already. */
-  default Optional<String> repeat(JobSpec job) {
-    return Optional.empty();
-  }
-
   /** The labels of this site that the job lacks, with their records. */
   default Map<String, Integer> unknownLabels(JobSpec job) {
     return Map.of();
   }
 
-  Finding examine(String run, JobSpec job);
+  /** Also asks a person, if the run is a near repeat. */
+  Finding examine(String run, Digest digest, JobSpec job);
 
   /** How many rounds of a run this site's copy of the log has. */
   int publishedRounds(String run);

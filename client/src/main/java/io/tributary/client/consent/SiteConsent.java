@@ -6,6 +6,7 @@ import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.JobExaminer.Finding;
 import io.tributary.client.consent.JobExaminer.Kind;
 import io.tributary.client.data.files.FileChanges;
+import io.tributary.client.home.RepeatQuestions;
 import io.tributary.client.terms.RecentKeys;
 import io.tributary.common.audit.Audit;
 import io.tributary.common.config.OneLine;
@@ -33,6 +34,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +53,11 @@ public final class SiteConsent {
   private static final long MAX_JOB_BYTES = 64 << 20;
 
   /** Why a site takes a job's tasks now, or does not. */
-  public record Answer(Verdict verdict, String reason) {
+  public record Answer(Verdict verdict, String reason, boolean nearRepeat) {
+    public Answer(Verdict verdict, String reason) {
+      this(verdict, reason, false);
+    }
+
     public boolean agrees() {
       return verdict == Verdict.VERDICT_AGREES;
     }
@@ -61,8 +67,9 @@ public final class SiteConsent {
   private final Predicate<JobSpec> hasBudget;
   private final JobPolicies policies;
   private final JobExaminer examiner;
-  private final ApprovalFiles approvals; // null if nobody is asked
-  private final LabelFiles labels; // null in a simulation
+  private final ApprovalFiles approvals; // null in a simulation, like the next two
+  private final RepeatQuestions questions;
+  private final LabelFiles labels;
   private final Audit audit;
   private final Clock clock;
   private final boolean asked;
@@ -87,12 +94,14 @@ public final class SiteConsent {
     this.datasets = datasets;
     this.policies = new JobPolicies(datasets, home);
     this.examiner = examiner;
-    this.approvals = datasets.hasSteward() ? new ApprovalFiles(home, audit) : null;
+    this.approvals = home == null ? null : new ApprovalFiles(home, audit);
+    this.questions = home == null ? null : new RepeatQuestions(home, audit);
     this.labels = home == null ? null : new LabelFiles(home, audit);
     this.audit = audit;
     this.clock = clock;
     this.asked =
-        approvals != null || datasets.policies().anyMatch(policy -> policy.quietHours() != null);
+        datasets.hasSteward()
+            || datasets.policies().anyMatch(policy -> policy.quietHours() != null);
   }
 
   /** Whether a steward or the time of day has a say. */
@@ -135,24 +144,29 @@ public final class SiteConsent {
       forgetDraftsOf(run.digest);
     } else if (state.isEnded()) {
       reportEnd(news.getRunId(), state, "");
-      try {
-        if (approvals != null) {
-          approvals.forgetUnread(Digest.of(news.getJobDigest().toByteArray()).hex());
-        }
-      } catch (IOException e) {
-        LOG.warn("run={} stays among the jobs that wait: {}", news.getRunId(), e.toString());
-      }
+      forget(Digest.of(news.getJobDigest().toByteArray()));
     }
   }
 
   /** A job that ended while this site was away needs no steward any more. */
   public void logged(LogEntries log) {
     try {
-      if (approvals != null && log.getEnded() && log.getEntriesCount() > 0) {
-        approvals.forgetUnread(
-            StatementBodies.entry(log.getEntries(0).getBody()).jobDigest().hex());
+      if (log.getEnded() && log.getEntriesCount() > 0) {
+        forget(StatementBodies.entry(log.getEntries(0).getBody()).jobDigest());
       }
-    } catch (IOException | StatementException e) {
+    } catch (StatementException e) {
+      LOG.warn("an ended job stays among those that wait: {}", OneLine.of(e));
+    }
+  }
+
+  private void forget(Digest job) {
+    try {
+      if (approvals != null) {
+        Stream.of(RepeatQuestions.Kind.values())
+            .forEach(kind -> questions.withdraw(job.hex(), kind));
+        approvals.forgetUnread(job.hex());
+      }
+    } catch (IOException | UserErrorException e) {
       LOG.warn("an ended job stays among those that wait: {}", OneLine.of(e));
     }
   }
@@ -174,7 +188,10 @@ public final class SiteConsent {
     if (!TaskId.isRunId(run)) {
       return;
     }
-    runs.remove(run);
+    AnnouncedRun over = runs.remove(run);
+    if (over != null && !mayResume) {
+      forget(over.digest);
+    }
     unfinished.remove(run);
     if (mayResume) {
       resumable.add(run);
@@ -208,17 +225,35 @@ public final class SiteConsent {
         run.files =
             datasets.sourceFor(run.job).map(source -> new FileChanges(source, clock)).orElse(null);
       }
-      finding = examiner.examine(run.id, run.job);
+      finding = examiner.examine(run.id, run.digest, run.job);
       if (finding.kind() == Kind.FITS || finding.kind() == Kind.UNFIT_RECORDS) {
         findLabels(run, finding);
         askSteward(run.job, run.digest, run.json, run.submittedBy);
       }
+      if (approvals != null && !finding.declines() && !needsApproval(run.digest)) {
+        approvals.take(run.digest.hex(), run.json, run.submittedBy);
+      }
+      askAboutLostSite(run);
     } catch (UserErrorException | IllegalArgumentException | ArithmeticException e) {
       finding = new Finding(Kind.UNFIT, OneLine.of(e));
     } catch (IOException e) {
       finding = new Finding(Kind.POSTPONED, notKept(e));
     }
     found(run, finding);
+  }
+
+  /** The lost site is the one at risk, so a person is asked whatever this site requires. */
+  private void askAboutLostSite(AnnouncedRun run) {
+    if (questions == null) {
+      return;
+    }
+    String digest = run.digest.hex();
+    if (run.lostSite.isEmpty()) {
+      questions.withdraw(digest, RepeatQuestions.Kind.LOST_SITE);
+    } else {
+      String sentence = RepeatQuestions.aboutSites(List.of(run.lostSite));
+      run.goesOn = questions.ask(digest, nameOf(run.id), RepeatQuestions.Kind.LOST_SITE, sentence);
+    }
   }
 
   /** A private job leaves records with other labels out, so it fits in spite of them. */
@@ -273,7 +308,7 @@ public final class SiteConsent {
     run.found(finding, clock.millis());
   }
 
-  /** Examines the jobs again whose obstacle may be gone, and returns whether there were any. */
+  /** Examines the jobs again whose obstacle may be gone, and returns whether there may be news. */
   public boolean lookAgain() {
     boolean looked = false;
     for (AnnouncedRun run : runs.values()) {
@@ -282,7 +317,7 @@ public final class SiteConsent {
         looked = true;
       }
     }
-    return looked;
+    return looked || (approvals != null && !runs.isEmpty());
   }
 
   /** Why the site's budget has declined a whole job, if it has. */
@@ -324,25 +359,36 @@ public final class SiteConsent {
   }
 
   private boolean needsApproval(Digest job) {
-    return approvals != null && policies.of(job).approval() == SitePolicy.Approval.STEWARD;
+    return datasets.hasSteward() && policies.of(job).approval() == SitePolicy.Approval.STEWARD;
   }
 
-  /** What the steward says. */
+  /** What a person has decided, or has yet to. */
   public Answer approval(Digest job) {
-    return approval(job, () -> approvals.decision(job.hex()));
+    Answer decided = decision(job, () -> approvals.decision(job.hex()));
+    return questions == null || !decided.agrees()
+        ? decided
+        : questions
+            .open(job.hex(), RepeatQuestions.Kind.REPEAT)
+            .map(why ->
+                new Answer(
+                    Verdict.VERDICT_WAITS,
+                    "it waits for `tributary client approve`, because " + why,
+                    true))
+            .orElse(decided);
   }
 
-  private Answer approval(Digest job, Supplier<Optional<ApprovalFiles.Decision>> decision) {
-    return !needsApproval(job)
-        ? new Answer(Verdict.VERDICT_AGREES, "")
-        : decision
-            .get()
-            .map(made ->
-                new Answer(
-                    made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
-                    (made.approved() ? "its steward has approved" : "its steward refuses")
-                        + (made.reason() == null ? "" : ": " + made.reason())))
-            .orElse(new Answer(Verdict.VERDICT_WAITS, "its steward has not decided yet"));
+  /** A refusal holds at every site, but only a steward's approval is awaited. */
+  private Answer decision(Digest job, Supplier<Optional<ApprovalFiles.Decision>> decision) {
+    return (approvals == null ? Optional.<ApprovalFiles.Decision>empty() : decision.get())
+        .map(made ->
+            new Answer(
+                made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
+                (made.approved() ? "its steward has approved" : "its steward refuses")
+                    + (made.reason() == null ? "" : ": " + made.reason())))
+        .orElseGet(() ->
+            needsApproval(job)
+                ? new Answer(Verdict.VERDICT_WAITS, "its steward has not decided yet")
+                : new Answer(Verdict.VERDICT_AGREES, ""));
   }
 
   private Answer answer(AnnouncedRun run, boolean busy) {
@@ -373,18 +419,18 @@ public final class SiteConsent {
 
   /** The same for a job that may still change, which the steward should not see yet. */
   public Optional<Answer> objection(byte[] json, boolean asksSteward) {
-    if (!isAsked()) {
+    if (approvals == null && !isAsked()) {
       return Optional.empty();
     }
     Digest digest = Digest.sha256(json);
+    if (!isAsked()) {
+      return Optional.of(decision(digest, () -> approvals.decision(digest.hex())))
+          .filter(answer -> !answer.agrees());
+    }
     try {
       JobSpec job = read(digest, json);
-      Answer approval = approval(digest, () -> approvals.decision(job, digest.hex()));
-      // An approved job is examined anyway, and its tasks must not wait for that again.
-      Optional<String> objection =
-          examiner
-              .objection(job)
-              .or(() -> approval.agrees() ? Optional.empty() : examiner.repeat(job));
+      Answer approval = decision(digest, () -> approvals.decision(job, digest.hex()));
+      Optional<String> objection = examiner.objection(job);
       if (objection.isPresent()) {
         return objection.map(why -> new Answer(Verdict.VERDICT_REFUSES, why));
       }
@@ -406,9 +452,19 @@ public final class SiteConsent {
       // The coordinator holds a new job for a first answer, but would start without a site that
       // rests.
       boolean later = run.told == null && run.finding().kind() == Kind.READING;
-      if (!later && !now.equals(run.told)) {
+      boolean waited = !run.lostSite.isEmpty() && !run.goesOn;
+      if (waited) {
+        askAboutLostSite(run);
+      }
+      if (!later && (!now.equals(run.told) || (waited && run.goesOn))) {
         run.told = now;
-        send.accept(ClientMessages.consent(id, now.verdict(), now.reason()));
+        Envelope.Builder consent =
+            ClientMessages.consent(id, now.verdict(), now.reason()).toBuilder();
+        consent
+            .getConsentBuilder()
+            .setNearRepeat(now.nearRepeat())
+            .setGoesOnWithout(run.goesOn ? run.lostSite : "");
+        send.accept(consent.build());
       }
     });
   }

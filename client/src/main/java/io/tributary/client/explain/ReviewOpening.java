@@ -115,7 +115,7 @@ public final class ReviewOpening {
         .forEach(each -> sentences.add(each.text()));
     Disclosure.ofData(job).forEach(each -> sentences.add(each.text()));
     if (!job.protectsRecords()) {
-      sentences.add(afterAWithdrawal(job));
+      sentences.add(afterAWithdrawal());
     }
     return sentences;
   }
@@ -139,21 +139,8 @@ public final class ReviewOpening {
     };
   }
 
-  private static String afterAWithdrawal(JobSpec job) {
-    if (job.asksStatistics()) {
-      return "If a person withdraws, this site repeats its first answer for each column, because a new one would show that person.";
-    }
-    boolean compared = job.method().isAnalysis() || Trait.EXACT_TABLE_MODEL.holdsFor(job);
-    return "If a person withdraws and such a job runs again, the difference of the two can show %s. %s Other patients who come or go do not reliably hide that person: only noise does. Take the records out, and accept the next job only with differential privacy."
-        .formatted(
-            compared
-                ? "that person's row"
-                : Trait.ENCODES_RECORDS.holdsFor(job)
-                    ? "the label and the vector of that person's text or image"
-                    : "that person's records",
-            compared
-                ? "This site warns of most such pairs, and refuses those with policy.refuse-similar-rows."
-                : "This site does not notice such a pair.");
+  private static String afterAWithdrawal() {
+    return "If a person withdraws and such a job runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
   }
 
   private static List<String> ofAnalysis(JobSpec job) {

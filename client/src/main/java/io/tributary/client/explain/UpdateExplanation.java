@@ -248,14 +248,12 @@ public record UpdateExplanation(
     List<String> notes = new ArrayList<>();
     ReleaseGate gate = new ReleaseGate(config.homePath());
     Consumer<ExactRelease> compare =
-        release -> {
-          gate.warning(release)
-              .ifPresent(why -> {
-                parts.putIfAbsent("warning", why);
-                notes.add(WARNING + why);
-              });
-          gate.refusal(release).ifPresent(why -> parts.put("refusal", why));
-        };
+        release ->
+            gate.warning(release)
+                .ifPresent(why -> {
+                  parts.putIfAbsent("warning", why);
+                  notes.add(WARNING + why);
+                });
     if (job.asksStatistics()) {
       parts.put(
           "statistics",
@@ -268,8 +266,7 @@ public record UpdateExplanation(
                       compare.accept(ExactRelease.ofStatistics(job, policy, table, columns))));
     } else {
       notes.addAll(masks(identity, policy, job));
-      ExactRelease.ofSolving(job, policy, any -> SiteTrainers.data(trainer, job))
-          .ifPresent(compare);
+      ExactRelease.ofModel(job, policy, any -> SiteTrainers.data(trainer, job)).ifPresent(compare);
     }
     parts.put("masks", List.copyOf(notes));
     return Kinds.create(UpdateExplanation.class, parts);
@@ -296,7 +293,7 @@ public record UpdateExplanation(
                 policy,
                 SiteTraining.AS_THE_JOB_SAYS,
                 new UpdateTerms(job, SiteAnalysis.PLAN, limits),
-                here.refusal().or(() -> gate.refusal(here.release())).orElse(null),
+                here.refusal().orElse(null),
                 null));
     Optional<String> warning = gate.warning(here.release());
     parts.putAll(

@@ -34,7 +34,8 @@ import java.util.random.RandomGenerator;
  *   outbox/RUN/                 that of a private run, until its round is over
  *   masks/RUN                   the key of a masked run: see {@code MaskFile}
  *   privacy/                    what was given away: see {@link SpendFile}
- *   used-rows/RUN[+HASH]        sketches of the rows behind a table's exact sums
+ *   used-rows/RUN[+last]        sketches of the records behind each job without noise
+ *   totals/                     the sites of each masked total: see {@code OpenedTotals}
  *   receipts/RUN/ROUND.receipt  what the coordinator has signed: see {@code ReceiptStore}
  *   log/RUN.tlog                the transparency log of each run: see {@code SiteLog}
  *   state/RUN/                  what a job keeps from round to round: see {@link LocalState}
@@ -112,9 +113,9 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     return models.resolveSibling("results").resolve(run);
   }
 
-  /** Where the {@link SumTerms} of a masked run are kept. */
-  public Path sumTerms(String run) {
-    return models.resolveSibling("sums").resolve(run + ".json");
+  /** Where the fingerprint of the records in a masked solve is kept. */
+  public Path summedRecords(String run) {
+    return models.resolveSibling("sums").resolve(run + ".records");
   }
 
   /** Where the {@code FrozenRows} of each run are kept. */

@@ -87,6 +87,10 @@ final class JobReviews {
         Route.action("/v1/approvals/NAME/refuse", call -> decide(call, false), Role.STEWARD));
   }
 
+  boolean hasAny() {
+    return !approvals.list().isEmpty();
+  }
+
   /** All jobs that wait, then the newest of the others. */
   Sheet.Section table() {
     Map<Boolean, List<Approvals.Entry>> waits =
@@ -104,7 +108,7 @@ final class JobReviews {
   private static List<Object> row(Approvals.Entry job, Look look) {
     return Sheet.row(
         job.name(),
-        Cell.of(job.state(), look),
+        Cell.of(job.state() + (job.question() == null ? "" : ": " + job.question()), look),
         Cell.of(job.digest(), Look.REVIEW),
         job.by(),
         Objects.toString(job.submittedBy(), "not known"),
@@ -117,6 +121,9 @@ final class JobReviews {
     JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
     String yaml = OneLine.ofEach(JobYaml.forReading(job));
     Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
+    if (entry.question() != null) {
+      request.put("Why it waits", entry.question());
+    }
     JobDifferences.toApproved(approvals, job, entry.digest())
         .ifPresent(text -> request.put("What has changed", text));
     Map<String, Integer> lacking = labels.show(entry.digest());

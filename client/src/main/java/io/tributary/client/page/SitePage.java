@@ -110,7 +110,7 @@ public final class SitePage implements PageServer.Subject {
 
   @Override
   public List<Route> routes() {
-    return asksSteward() ? reviews.routes() : List.of();
+    return reviews.routes();
   }
 
   private boolean asksSteward() {
@@ -216,7 +216,7 @@ public final class SitePage implements PageServer.Subject {
                         + PrivateTerms.shown(budget.delta())
                         + (oneBudget ? ")" : "), the most of any data set"))),
             new Sheet.Tab("Result")));
-    if (asksSteward()) { // it stays in sight whichever tab is open
+    if (asksSteward() || reviews.hasAny()) { // it stays in sight whichever tab is open
       sections.add(1, reviews.table());
     }
     List<String> lacking = storage.account(site).lackingClasses().warnings();

@@ -7,9 +7,7 @@ import io.tributary.client.home.BaseCache;
 import io.tributary.client.home.LocalState;
 import io.tributary.client.home.ModelDownload;
 import io.tributary.client.home.Outbox;
-import io.tributary.client.home.RowSample;
 import io.tributary.client.home.StoredResults;
-import io.tributary.client.home.SumTerms;
 import io.tributary.client.home.WorkDirectory;
 import io.tributary.client.log.LogFollower;
 import io.tributary.client.log.ReceiptStore;
@@ -24,7 +22,6 @@ import io.tributary.common.model.TableConfig;
 import io.tributary.common.spill.WorkScope;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.Evidence;
@@ -32,7 +29,6 @@ import io.tributary.common.wire.v1.SignedStatement;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -162,18 +158,6 @@ public interface ClientStorage {
   default boolean isSimulated() {
     return false;
   }
-
-  /**
-   * The models from which other runs have published a masked round with this site's update, and
-   * those runs; without the runs that a job may follow.
-   */
-  default Map<Digest, String> maskedBases(Predicate<String> isOwnRun, Predicate<SumTerms> mayFollow)
-      throws IOException {
-    return Map.of();
-  }
-
-  /** Keeps the {@code SumTerms} of a masked order. */
-  default void keepSumTerms(TaskOrder order, Supplier<RowSample> rows) throws IOException {}
 
   /** Refuses a masked exchange on other records than the first one of its run. */
   default void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {}

@@ -13,10 +13,8 @@ import io.tributary.client.home.LocalState;
 import io.tributary.client.home.ModelCache;
 import io.tributary.client.home.ModelDownload;
 import io.tributary.client.home.Outbox;
-import io.tributary.client.home.RowSample;
 import io.tributary.client.home.SiteHome;
 import io.tributary.client.home.StoredResults;
-import io.tributary.client.home.SumTerms;
 import io.tributary.client.home.WorkDirectory;
 import io.tributary.client.log.LogFollower;
 import io.tributary.client.log.NewestEvidence;
@@ -32,14 +30,11 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Stage;
-import io.tributary.common.receipts.LogEntry;
-import io.tributary.common.receipts.LogFile;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.receipts.StatementVerifier;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.tls.SiteName;
-import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireLimits;
@@ -52,13 +47,10 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,7 +68,6 @@ public final class HomeStorage implements ClientStorage {
   private final WireLimits limits;
   private final StatementVerifier verifier;
   private final OwnScores ownScores = new OwnScores();
-  private final Map<Path, Scan> scans = new ConcurrentHashMap<>();
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
 
@@ -314,87 +305,23 @@ public final class HomeStorage implements ClientStorage {
     return Optional.of(log);
   }
 
-  /** What a log said when it had so many bytes; that of a run without masks is never read again. */
-  private record Scan(long bytes, Map<Digest, String> maskedBases) {}
-
   @Override
   public void freeze(TaskOrder order, long rows, SitePolicy policy) throws IOException {
-    FrozenRows.require(
-        home.analyses(), order, rows, run -> !policy.repeatMasked() && receipts.has(run, 1));
+    FrozenRows.require(home.analyses(), order, rows);
   }
 
   @Override
   public void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {
-    String run = order.id().runId();
-    Path file = home.sumTerms(run).resolveSibling(run + ".records");
+    Path file = home.summedRecords(order.id().runId());
     byte[] now = ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).array();
     if ((order.id().round() == 1 || order.stage().kind() == Stage.Kind.ROLL_CALL)
         && Files.notExists(file)) {
+      DurableFiles.createOwnerOnlyDirectories(file.getParent());
       DurableFiles.writeOwnerOnly(file, now);
     } else if (Files.notExists(file) || !Arrays.equals(BoundedFile.read(file, Long.BYTES), now)) {
       throw new TaskRefusedException(
           "this site's records are not those of the job's first masked sum, and another sum would show the change: put the earlier data back");
     }
-  }
-
-  @Override
-  public void keepSumTerms(TaskOrder order, Supplier<RowSample> rows) throws IOException {
-    Path file = home.sumTerms(order.id().runId());
-    if (Files.notExists(file)) {
-      SumTerms.of(order).on(rows.get()).keep(file);
-    }
-  }
-
-  @Override
-  public Map<Digest, String> maskedBases(Predicate<String> isOwnRun, Predicate<SumTerms> mayFollow)
-      throws IOException {
-    Map<Digest, String> all = new HashMap<>();
-    for (Path file : SiteHome.newestFirst(home.log(), "*" + LogFile.SUFFIX)) {
-      if (!isOwnRun.test(runOf(file))) {
-        if (!scans.containsKey(file) || scans.get(file).bytes() < Files.size(file)) {
-          scans.put(file, scan(file));
-        }
-        Map<Digest, String> bases = scans.get(file).maskedBases();
-        Optional<SumTerms> earlier =
-            bases.values().stream().findAny().map(home::sumTerms).flatMap(SumTerms::read);
-        if (earlier.isEmpty() || !mayFollow.test(earlier.get())) {
-          all.putAll(bases);
-          earlier
-              .map(SumTerms::vectors)
-              .ifPresent(
-                  vectors -> all.put(Digest.fromHex(vectors), bases.values().iterator().next()));
-        }
-      }
-    }
-    return all;
-  }
-
-  private Scan scan(Path file) throws IOException {
-    long[] bytes = {Files.size(file)};
-    Map<Digest, String> bases = new HashMap<>();
-    String run = runOf(file);
-    try {
-      String own = receipts.pseudonym(run).orElse("");
-      LogFile.read(
-          file,
-          statement -> {
-            LogEntry entry = StatementBodies.entry(statement.getBody());
-            if (entry.sequence() == 1 && entry.opened().isEmpty()) {
-              bytes[0] = Long.MAX_VALUE;
-            } else if (entry.opened().isPresent()
-                && entry.folded().stream().anyMatch(update -> update.pseudonym().equals(own))) {
-              bases.put(entry.baseDigest(), run);
-            }
-          });
-    } catch (StatementException e) {
-      LOG.warn("run={} not all of its masked rounds can be found: {}", run, e.getMessage());
-    }
-    return new Scan(bytes[0], bases);
-  }
-
-  private static String runOf(Path log) {
-    String name = log.getFileName().toString();
-    return name.substring(0, name.length() - LogFile.SUFFIX.length());
   }
 
   @Override

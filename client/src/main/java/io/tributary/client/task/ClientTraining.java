@@ -87,7 +87,6 @@ public final class ClientTraining {
   private final NoisyAnswers noisy;
   private final OpenAnalyses analyses;
   private final SiteClasses classes;
-  private final MaskedRepeats repeats;
   private final ReleaseGate gate;
 
   public ClientTraining(
@@ -106,7 +105,6 @@ public final class ClientTraining {
     this.trainer = trainer;
     this.storage = storage;
     this.crash = crash;
-    this.repeats = new MaskedRepeats(storage, datasets);
     this.noisy = new NoisyAnswers(site, storage, crash);
   }
 
@@ -148,10 +146,6 @@ public final class ClientTraining {
   private ReadyUpdate answer(
       TaskOrder order, Payload payload, ModelDownload model, TaskControl control)
       throws IOException {
-    boolean guardsRepeats = payload != Payload.ANALYSIS_SUMS; // analyses have their own history
-    if (guardsRepeats && order.masking() != null) {
-      storage.keepSumTerms(order, () -> repeats.rows(order));
-    }
     // Noise is never the same twice, so a noisy answer is computed and charged once.
     Optional<ReadyUpdate> stored =
         payload.hasNoise() ? storage.again(site, order) : Optional.empty();
@@ -160,9 +154,6 @@ public final class ClientTraining {
     }
     float[] offered = weights(model);
     float[] weights = order.stage().shifted(order.terms().job(), offered);
-    if (guardsRepeats && !payload.hasNoise()) {
-      repeats.requireNone(order, () -> digest(offered));
-    }
     if (payload == Payload.UPDATE) {
       keepScaling(order);
       Optional<ReadyUpdate> ticket =
@@ -306,7 +297,6 @@ public final class ClientTraining {
     if (job.masksUpdates() && !storage.isSimulated()) {
       storage.requireSameRecords(order, words[HeadSums.wordCount(shape, census)]);
     }
-    gate.admitSolving(order, datasets.policyFor(job));
     return new SolvingProgram(job)
         .upload(census)
         .values(
@@ -326,7 +316,6 @@ public final class ClientTraining {
   private long[] pooledSums(TaskOrder order, float[] weights, TaskControl control)
       throws IOException {
     JobSpec job = order.terms().job();
-    gate.admitSolving(order, datasets.policyFor(job));
     PooledRows rows = new PooledRows(job, table(job), order.stage().pool().enough());
     if (!storage.isSimulated()) {
       storage.requireSameRecords(order, rows.fingerprint());
@@ -462,7 +451,6 @@ public final class ClientTraining {
       return evaluateOnce(order, model, control);
     }
     JobSpec job = terms.job();
-    gate.admitSolving(order, datasets.policyFor(job));
     float[] weights = weights(model);
     if (job.sizes().sentVectorBytes() > 0) {
       weights = Arrays.copyOf(weights, job.modelConfig().layout().parameterCount());

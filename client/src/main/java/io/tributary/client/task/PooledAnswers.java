@@ -16,6 +16,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.program.PooledState;
 import io.tributary.common.program.PooledTableProgram;
 import io.tributary.common.program.Stage;
@@ -43,8 +44,7 @@ final class PooledAnswers {
             default -> new long[0];
           };
       long[] upload = Arrays.copyOf(words, words.length + 1);
-      if (order.stage().kind() == Stage.Kind.ROLL_CALL
-          && Boolean.TRUE.equals(policy.refuseSimilarRows())) {
+      if (order.stage().kind() == Stage.Kind.ROLL_CALL && policy.require() != Requirement.NOTHING) {
         upload[0] = 1; // so that the solve waits for this site if it is lost
       }
       return new PooledTableProgram(job).format().split(upload);
@@ -87,7 +87,7 @@ final class PooledAnswers {
     return policy.approval() != SitePolicy.Approval.STEWARD
         && PolicyChecks.objectionToModel(policy, plain).isEmpty()
         && data instanceof SiteTable table
-        && table.examples(plain, policy.oneClass(), toldByTheCheck -> {}).check().refusal() == null
+        && table.examples(plain, true, toldByTheCheck -> {}).check().refusal() == null
         && DataFindings.coarseRows(plain, data, policy.leastCell())
             .filter(rows -> rows.refusal().isEmpty())
             .filter(rows -> !rows.widelyMerged().contains(job.data().label().name()))

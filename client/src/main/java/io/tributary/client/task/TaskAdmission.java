@@ -133,6 +133,7 @@ public final class TaskAdmission implements JobExaminer {
               null,
               null,
               Stage.training(id.round()));
+      gate.requireNoRepeat(order, datasets.policyFor(order.terms().job()));
       PrivateTerms privacy = order.terms().privacy();
       if (privacy != null
           && account.admit(
@@ -174,7 +175,7 @@ public final class TaskAdmission implements JobExaminer {
         ? Optional.empty()
         : CheckAnswers.conversations(
             job,
-            PolicyChecks.givesStatistics(datasets.policyFor(job)),
+            datasets.policyFor(job),
             () ->
                 trainer instanceof SiteClasses.Holder holder
                     ? holder.data()
@@ -273,7 +274,16 @@ public final class TaskAdmission implements JobExaminer {
     // An evaluation is the same for every choice.
     JobSpec here = trains ? TrainingChoices.chosen(setup.training(), job) : job;
     LocalPlan plan =
-        DataChecks.guarded(here, () -> storage.saving(job, run, "", () -> plan(run, here)));
+        DataChecks.guarded(
+            here,
+            () ->
+                storage.saving(
+                    job,
+                    run,
+                    "",
+                    () ->
+                        DataChecks.discreetly(
+                            job, datasets.policyFor(job), () -> plan(run, here))));
     if (trains) {
       PolicyChecks.objectionToSteps(datasets.policyFor(job), plan.steps() * job.passes())
           .ifPresent(TaskAdmission::refuseFor);
@@ -359,16 +369,15 @@ public final class TaskAdmission implements JobExaminer {
     return classes.unknown(job);
   }
 
-  @Override
-  public Optional<String> repeat(JobSpec job) {
-    return new MaskedRepeats(storage, datasets).foreseen(job);
-  }
-
   /**
    * A run that has begun may keep its rows, so only its tasks can show that they no longer serve.
    */
   @Override
-  public Finding examine(String run, JobSpec job) {
+  public Finding examine(String run, Digest digest, JobSpec job) {
+    return gate.examining(run, digest, () -> examine(run, job));
+  }
+
+  private Finding examine(String run, JobSpec job) {
     if (!SiteDatasets.asks(job, setup.site())) {
       return new Finding(Kind.NOT_ASKED, objection(job).orElseThrow());
     }
@@ -424,9 +433,6 @@ public final class TaskAdmission implements JobExaminer {
   private Checked checked(String run, JobSpec job, boolean reloads) {
     try {
       objection(job).ifPresent(TaskAdmission::refuseFor);
-      if (publishedRounds(run) == 0) { // later rounds start from other weights
-        repeat(job).ifPresent(TaskAdmission::refuseFor);
-      }
       requireRoom(job);
       if (reloads) {
         fresh.reload(job);

@@ -3,6 +3,7 @@ package io.tributary.client.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.Approvals;
 import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.explain.ReviewOpening;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,8 +39,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(120)
 final class ExactReleasesTest extends AskedSite {
   private static final String STRICT =
-      "policy: {refuse-similar-rows: true, unmasked-histograms: true}\n";
-  private static final String REFUSED = "policy.refuse-similar-rows forbids";
+      "policy: {require: secure-aggregation, statistics: true, analyses: [table-one, trees, logistic]}\n";
+  private static final String WAITS = "WAITS it waits for `tributary client approve`, because";
 
   enum Kind {
     STATISTICS("objective: statistics, data: {columns: [x, {name: kind, values: [a, b]}]}"),
@@ -60,9 +60,19 @@ final class ExactReleasesTest extends AskedSite {
     }
 
     JobSpec job(String name, String more) {
+      String masks = this == SOLVED ? "masked: true, least-cell: 10" : "masked: true";
+      return this == STATISTICS
+          ? plain(name, more)
+          : of(name, "round: {cohort: 3}, privacy: {%s}, %s".formatted(masks, more));
+    }
+
+    JobSpec plain(String name, String more) {
+      return of(name, "round: {cohort: 1}, " + more);
+    }
+
+    private JobSpec of(String name, String more) {
       return JobSpec.fromYaml(
-          "{name: %s, round: {cohort: 1}, %s, %s}"
-              .formatted(name.toLowerCase(Locale.ROOT), keys, more));
+          "{name: %s, %s, %s}".formatted(name.toLowerCase(Locale.ROOT), keys, more));
     }
   }
 
@@ -101,6 +111,23 @@ final class ExactReleasesTest extends AskedSite {
     }
   }
 
+  /** Answers jobs without masks, which need no other sites, and then requires masks. */
+  private void strictAfter(String data, JobSpec... jobs) throws Exception {
+    start("policy: {require: nothing}\n" + data);
+    for (JobSpec job : jobs) {
+      release(job);
+    }
+    var unusedAfterTheReceipt = catalogue();
+    stop();
+    Files.move(directory.resolve("home/receipts"), directory.resolve("receipts"));
+    start(STRICT + data);
+  }
+
+  private void decide(String job, boolean approved) {
+    Approvals approvals = config.approvals();
+    approvals.decide(approvals.find(job), approved, null);
+  }
+
   private String review(JobSpec job) {
     return ReviewOpening.text(job, null, UpdateExplanation.of(config, job));
   }
@@ -108,20 +135,15 @@ final class ExactReleasesTest extends AskedSite {
   @ParameterizedTest
   @EnumSource
   void afterAWithdrawalNoKindGivesNewSumsUntilManyRowsHaveChanged(Kind first) throws Exception {
-    start(STRICT + "data: t.csv");
-    release(first.job("first"));
+    strictAfter("data: t.csv", first.plain("first", ""));
     for (Kind kind : Kind.values()) {
       assertThat(ask(kind.job("same" + kind))).isEqualTo("AGREES");
     }
     table("t.csv", 199, 1);
     for (Kind kind : Kind.values()) {
       JobSpec job = kind.job("fewer" + kind);
-      if (first == Kind.STATISTICS && kind == first) {
-        assertThat(ask(job)).as("the first answer is repeated").isEqualTo("AGREES");
-      } else {
-        assertThat(ask(job)).contains(REFUSED);
-        assertThat(review(job)).contains("Nothing leaves", "WARNING", " first");
-      }
+      assertThat(ask(job)).contains(WAITS, "job first.0123abcd could show fewer than 10 persons");
+      assertThat(review(job)).contains("WARNING", " first");
     }
     table("t.csv", 240, 1);
     for (Kind kind : Kind.values()) {
@@ -134,13 +156,12 @@ final class ExactReleasesTest extends AskedSite {
   void manyNewRowsOfAnotherClassHideNoWithdrawal(Kind kind) throws Exception {
     Path file = table("t.csv", 200, 1);
     List<String> lines = new ArrayList<>(Files.readAllLines(file));
-    start(STRICT + "data: t.csv");
-    release(kind.job("first"));
+    strictAfter("data: t.csv", kind.plain("first", ""));
     lines.removeAll(lines.stream().filter(line -> line.endsWith(",b")).limit(3).toList());
     IntStream.range(0, 60).forEach(i -> lines.add(i / 7.0 + ",a"));
     Files.write(file, lines);
 
-    assertThat(ask(kind.job("next"))).contains(REFUSED);
+    assertThat(ask(kind.job("next"))).contains(WAITS);
     assertThat(review(kind.job("next"))).contains("rows with kind = b differ", "only noise does");
   }
 
@@ -150,10 +171,10 @@ final class ExactReleasesTest extends AskedSite {
     List<String> lines = new ArrayList<>(Files.readAllLines(file));
     Collections.reverse(lines.subList(1, lines.size()));
     Files.writeString(file, "4.5,\n", StandardOpenOption.APPEND);
-    start(STRICT + "data: t.csv");
-    release(Kind.STATISTICS.job("counts"));
+    strictAfter(
+        "data: t.csv", Kind.STATISTICS.job("counts"), Kind.SOLVED.plain("first", "seed: 1"));
     for (int seed = 0; seed < 4; seed++) {
-      release(Kind.SOLVED.job("seed" + seed, "seed: " + seed));
+      assertThat(ask(Kind.SOLVED.job("seed" + seed, "seed: " + seed))).isEqualTo("AGREES");
     }
     lines.add("4.5,");
     Files.write(file, lines);
@@ -170,11 +191,12 @@ final class ExactReleasesTest extends AskedSite {
   }
 
   @Test
-  void aSplitThatMovesAFewRowsAndANearCopyAreRefused() throws Exception {
+  void aSplitThatMovesAFewRowsAndANearCopyWait() throws Exception {
     table("nearly.csv", 199, 1);
     table("apart.csv", 240, 2);
-    start(STRICT + "data: t.csv\ndatasets: {nearly: nearly.csv, apart: apart.csv}");
-    release(Kind.SOLVED.job("first"));
+    strictAfter(
+        "data: t.csv\ndatasets: {nearly: nearly.csv, apart: apart.csv}",
+        Kind.SOLVED.plain("first", ""));
     JobSpec moved = Kind.SOLVED.job("moved");
     assertThat(
             ask(
@@ -183,8 +205,8 @@ final class ExactReleasesTest extends AskedSite {
                     "data",
                     Kinds.with(
                         moved.data(), "held-out-share", moved.data().heldOutShare() + 0.02))))
-        .contains(REFUSED);
-    assertThat(ask(Kind.SOLVED.job("nearly", "dataset: nearly"))).contains(REFUSED);
+        .contains(WAITS);
+    assertThat(ask(Kind.SOLVED.job("nearly", "dataset: nearly"))).contains(WAITS);
     assertThat(ask(Kind.SOLVED.job("apart", "dataset: apart"))).isEqualTo("AGREES");
   }
 
@@ -195,63 +217,79 @@ final class ExactReleasesTest extends AskedSite {
             .mapToObj(i -> "p%s,1,%s\n".formatted(i, i % 2 == 0 ? "a" : "b"))
             .collect(Collectors.joining("", "id,x,kind\n", ""));
     Path file = Files.writeString(directory.resolve("t.csv"), others + "ada,7,a\n".repeat(40));
-    start(STRICT + "data: {path: t.csv, person: id}");
-    JobSpec first = Kind.SOLVED.job("first");
+    JobSpec first = Kind.SOLVED.plain("first", "");
+    strictAfter("data: {path: t.csv, person: id}", first);
     assertThat(
             DataFindings.coarseRows(first, SiteData.read(config.data(), null), 10)
                 .orElseThrow()
                 .summary()
                 .orElseThrow())
         .contains("merge rare values in x");
-    release(first);
     Files.writeString(file, others);
-    assertThat(ask(Kind.SOLVED.job("second"))).contains(REFUSED);
+    assertThat(ask(Kind.SOLVED.job("second"))).contains(WAITS);
   }
 
   @Test
-  void aRunningJobKeepsItsRowsAndAfterARestartNeedsThemBack() throws Exception {
-    start(STRICT + "data: t.csv");
-    JobSpec job = Kind.SOLVED.job("job");
+  void aRunningJobKeepsItsRows() throws Exception {
+    start("policy: {require: nothing}\ndata: t.csv");
+    JobSpec job = Kind.SOLVED.plain("job", "");
     UploadOffer before = census(job, 1);
     table("t.csv", 195, 1);
-    assertThat(ask(Kind.SOLVED.job("new"))).contains(REFUSED);
+    assertThat(ask(Kind.SOLVED.plain("new", ""))).as("it takes repeats").isEqualTo("AGREES");
     assertThat(census(job, 2).getUpdate()).isEqualTo(before.getUpdate());
-
-    start(STRICT + "data: t.csv");
-    peer.expect(MessageCase.LOG_REQUEST);
-    offerCensus(job, 3);
-    assertThat(peer.expectRefused()).contains(REFUSED);
-
-    table("t.csv", 200, 1);
-    start(STRICT + "data: t.csv");
-    peer.expect(MessageCase.LOG_REQUEST);
-    assertThat(ask(job)).isEqualTo("AGREES");
-    assertThat(census(job, 3).getUpdate()).isEqualTo(before.getUpdate());
   }
 
   @Test
-  void aDefaultSiteWarnsItsStewardAndItsAuditButAnswers() throws Exception {
-    start("data: t.csv\npolicy: {unmasked-histograms: true}");
-    release(Kind.SOLVED.job("first"));
-    table("t.csv", 199, 1);
+  void thirtyNewRowsWithOneCaseAreNoRepeat() throws Exception {
+    strictAfter("data: t.csv", Kind.SOLVED.plain("first", ""), job("trained", ""));
+    Files.writeString(
+        directory.resolve("t.csv"),
+        IntStream.range(0, 30)
+            .mapToObj(i -> i / 7.0 + (i == 0 ? ",b\n" : ",a\n"))
+            .collect(Collectors.joining()),
+        StandardOpenOption.APPEND);
     for (Kind kind : Kind.values()) {
-      JobSpec job = kind.job("second" + kind);
-      assertThat(review(job))
-          .contains("If this site takes the job", "fewer than 10 persons", "job first.0123abcd,");
-      release(job);
-      StringBuilder audit = new StringBuilder();
-      try (Stream<Path> files = Files.list(directory.resolve("home/audit"))) {
-        for (Path file : files.toList()) {
-          audit.append(Files.readString(file));
-        }
-      }
-      assertThat(audit).containsPattern("similar-rows.*" + job.name());
+      assertThat(ask(kind.job("next" + kind))).isEqualTo("AGREES");
     }
   }
 
   @Test
+  void anApprovalLetsOneNearRepeatLeaveAndNotTheNext() throws Exception {
+    strictAfter("data: t.csv", job("trained", ""));
+    table("t.csv", 199, 1);
+    JobSpec job = Kind.STATISTICS.job("counts");
+    assertThat(ask(job)).contains(WAITS, "job trained.");
+    assertThat(config.approvals().find("counts").question()).contains("fewer than 10 persons");
+    decide("counts", true);
+    assertThat(answer()).startsWith("AGREES");
+    release(job);
+    assertThat(ask(Kind.STATISTICS.job("same"))).isEqualTo("AGREES");
+
+    table("t.csv", 198, 1);
+    assertThat(ask(job, "counts.00000002")).contains(WAITS, "job counts.0123abcd");
+  }
+
+  @Test
+  void aTaskOfANearRepeatThatWasNeverAnnouncedIsRefused() throws Exception {
+    strictAfter("data: t.csv", job("first", ""));
+    table("t.csv", 199, 1);
+    JobSpec job = Kind.SOLVED.job("second");
+    peer.offer(FakeCoordinator.offerOf(task(job, 1), job, model(job)));
+    assertThat(peer.expectRefused()).contains("near repeat");
+  }
+
+  @Test
+  void aSiteWithoutAStewardCanRefuseARunningJob() throws Exception {
+    start("data: t.csv");
+    assertThat(ask(job("running", ""))).isEqualTo("AGREES");
+    assertThat(config.approvals().find("running").state()).isEqualTo("taken");
+    decide("running", false);
+    assertThat(answer()).startsWith("REFUSES");
+  }
+
+  @Test
   void aSiteThatListsItsAnalysesSolvesOnlyARegressionAmongThem() throws IOException {
-    JobSpec job = Kind.SOLVED.job("job");
+    JobSpec job = Kind.SOLVED.plain("job", "");
     SitePolicy without = read("data: t.csv\npolicy: {analyses: [table-one, linear]}").policy();
     assertThat(PolicyChecks.objectionToModel(without, job).orElseThrow())
         .contains("does not list logistic");
@@ -267,7 +305,7 @@ final class ExactReleasesTest extends AskedSite {
   @Test
   void theReviewSaysWhatLeavesAndWhatAWithdrawalShows() throws Exception {
     start("data: t.csv");
-    assertThat(review(Kind.SOLVED.job("j")))
+    assertThat(review(Kind.SOLVED.plain("j", "")))
         .contains(
             Disclosure.HEAD_SUMS.text(),
             Disclosure.SCORES.text(),
@@ -275,10 +313,9 @@ final class ExactReleasesTest extends AskedSite {
             Disclosure.LABELS.text(),
             "repeated queries",
             "cross tables",
-            "that person's row")
+            "that person's records")
         .doesNotContain(Disclosure.PROSE.text());
-    assertThat(review(job("j", "")))
-        .contains(Disclosure.UPDATE.text(), "does not notice such a pair");
+    assertThat(review(job("j", ""))).contains(Disclosure.UPDATE.text(), "the second job waits");
     assertThat(review(privateJob("j", "")))
         .contains(Disclosure.NOISY_UPDATE.text(), Disclosure.RECORD_COUNT.text())
         .doesNotContain("withdraws");

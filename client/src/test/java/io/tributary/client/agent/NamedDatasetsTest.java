@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tributary.client.SiteConfig;
 import io.tributary.client.config.SitePolicy;
-import io.tributary.client.data.DataSource;
 import io.tributary.client.data.tables.ListedColumns;
-import io.tributary.client.home.RowSample;
-import io.tributary.client.home.SumTerms;
 import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
@@ -19,7 +16,6 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.wire.v1.Envelope.MessageCase;
 import io.tributary.common.wire.v1.UploadOffer;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -38,6 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A site with several data sets. */
 @Timeout(300)
 final class NamedDatasetsTest extends AskedSite {
+  private static final String STRICT = "policy: {require: secure-aggregation}";
+
   @BeforeEach
   void write() throws IOException {
     table("small.csv", 100, 1);
@@ -271,9 +269,9 @@ final class NamedDatasetsTest extends AskedSite {
               + "1\n".repeat(ones.getValue())
               + "0\n".repeat(100 - ones.getValue()));
     }
-    start("policy: {refuse-similar-rows: true}\ndatasets: {smoker: smoker.csv, died: died.csv}");
+    start("datasets: {smoker: smoker.csv, died: {path: died.csv, %s}}".formatted(STRICT));
     train(tableOne("smoker", "smoker"), 1);
-    assertThat(ask(tableOne("died", "died"))).isEqualTo("AGREES");
+    assertThat(ask(maskedTableOne("died", "died"))).isEqualTo("AGREES");
     for (String name : List.of("smoker", "died")) {
       JobSpec job =
           JobSpec.fromYaml(
@@ -330,7 +328,7 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
-  void statisticsAreEachDatasetsOwnButNotGivenForANearCopy() throws IOException {
+  void statisticsAreEachDatasetsOwn() throws IOException {
     SiteConfig site =
         read("datasets: {small: small.csv, copy: small.csv, nearly: nearly.csv, apart: apart.csv}");
     ToLongFunction<String> count =
@@ -348,7 +346,12 @@ final class NamedDatasetsTest extends AskedSite {
                 .count();
     assertThat(Stream.of("small", "apart", "copy").mapToLong(count))
         .containsExactly(100L, 99L, 100L);
-    assertThatThrownBy(() -> count.applyAsLong("nearly")).hasMessageContaining("no second answer");
+  }
+
+  private static JobSpec maskedTableOne(String dataset, String column) {
+    return JobSpec.fromYaml(
+        "{name: %s, dataset: %1$s, round: {cohort: 3}, privacy: {masked: true}, analysis: {method: table-one, columns: [{name: %s}]}}"
+            .formatted(dataset, column));
   }
 
   private static JobSpec tableOne(String dataset, String column) {
@@ -358,55 +361,14 @@ final class NamedDatasetsTest extends AskedSite {
   }
 
   @Test
-  void anAnalysisOfANearCopyIsDeclinedUnderAnyNameButNotOneOfOtherPatients() throws Exception {
+  void anAnalysisOfANearCopyWaitsUnderAnyNameButNotOneOfOtherPatients() throws Exception {
     start(
-        "policy: {refuse-similar-rows: true}\ndatasets: {small: small.csv, nearly: {path: nearly.csv, columns: {y: x}}, apart: apart.csv}");
+        "datasets: {small: small.csv, nearly: {path: nearly.csv, columns: {y: x}, %s}, apart: {path: apart.csv, %1$s}}"
+            .formatted(STRICT));
     train(tableOne("small", "x"), 1);
-    assertThat(ask(tableOne("apart", "x"))).isEqualTo("AGREES");
-    assertThat(ask(tableOne("nearly", "y"))).contains("REFUSES", "refuse-similar-rows");
+    assertThat(ask(maskedTableOne("apart", "x"))).isEqualTo("AGREES");
+    assertThat(ask(maskedTableOne("nearly", "y"))).contains("WAITS", "fewer than 10 persons");
     table("small.csv", 98, 1);
     assertThat(ask(tableOne("small", "x"))).as("a run under way").isEqualTo("AGREES");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "other, 2000, 2, true",
-    "other, 1000, 1, false",
-    "other, 300, 1, false",
-    "other, 5, 2, false",
-    "first, 2000, 2, false"
-  })
-  void aSecureSumMayBeRepeatedOnlyOnOtherRowsOfAnotherDataset(
-      String dataset, int rows, int seed, boolean allowed) throws IOException {
-    terms("first", 1000, 1).keep(directory.resolve("terms"));
-    assertThat(
-            terms(dataset, rows, seed)
-                .mayFollow(SumTerms.read(directory.resolve("terms")).orElseThrow()))
-        .isEqualTo(allowed);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"apart.csv, true", "nearly.csv, false"})
-  void aSecureSumOfOtherFeaturesIsARepeatOnlyIfTheirValuesAreTheSame(String file, boolean allowed)
-      throws IOException {
-    String json = new String(job("job", "dataset: labs").toJson(), StandardCharsets.UTF_8);
-    RowSample rows =
-        RowSample.read(
-            read("data: {path: " + file + ", columns: {crp: x}}").data(),
-            JobSpec.fromJson(json.replace("\"x\"", "\"crp\"").getBytes(StandardCharsets.UTF_8)));
-    SumTerms first = terms("first", 100, 1);
-    assertThat(first.on(rows).mayFollow(first)).isEqualTo(allowed);
-  }
-
-  private SumTerms terms(String dataset, int rows, int seed) throws IOException {
-    return new SumTerms(
-        "kind",
-        "the same",
-        null,
-        RowSample.read(
-            DataSource.of(table("t.csv", rows, seed).toString()),
-            job("job", "dataset: " + dataset)),
-        null,
-        null);
   }
 }

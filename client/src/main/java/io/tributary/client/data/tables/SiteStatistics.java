@@ -43,15 +43,14 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Answers {@code objective: statistics} without any cell below the least one; a number is true or
  * withheld. The site chooses the cells, not the job. Each column's answer is on disk before it
- * leaves, and is repeated whatever becomes of the table: two answers that differ by one patient
- * show that patient. Each data set has its own answers.
+ * leaves, and is the only one for as long as that column is the same: two kinds of answer could
+ * show the cells that each withholds. Each data set has its own answers.
  */
 public final class SiteStatistics {
   private static final Logger LOG = LoggerFactory.getLogger(SiteStatistics.class);
@@ -96,7 +95,7 @@ public final class SiteStatistics {
   /**
    * Answers after a further check.
    *
-   * @param check gets the table and the job's columns that have had no answer yet, if there are
+   * @param check gets the table and the job's columns that have no current answer, if there are
    *     any. If it throws, nothing is kept
    */
   public Statistics answer(
@@ -116,7 +115,7 @@ public final class SiteStatistics {
         // A job can reach a column by the site's name for it too: it is the same column.
         DataSource.Column here = source.column(asked.name(), false);
         Path file = fileOf(directory, here.name());
-        Kept kept = Files.notExists(file) ? fresh.get(file) : read(file);
+        Kept kept = current(file, table).orElse(fresh.get(file));
         if (kept == null) {
           here = table.entries().of(asked.name(), false);
           kept =
@@ -126,7 +125,6 @@ public final class SiteStatistics {
         if (kept == null) {
           kept = Kept.of(summary(table, asked, here));
           sketches.put(file, sketch(table, table.indexOf(here.name())));
-          requireNoNearCopy(directory, kept.answer(), sketches.get(file));
           fresh.put(file, kept);
         }
         if (kept.format() == null && kept.answer().gaps() == least) {
@@ -149,6 +147,7 @@ public final class SiteStatistics {
         DurableFiles.syncDirectory(root);
         DurableFiles.syncDirectory(root.getParent());
         if (sketches.containsKey(file)) {
+          Files.deleteIfExists(file); // or a crash would leave an ended answer with the new sketch
           DurableFiles.writeOwnerOnly(
               sketchFile(file), ConfigReader.toCanonicalJson(sketches.get(file)));
         }
@@ -201,50 +200,25 @@ public final class SiteStatistics {
     return kept;
   }
 
-  /**
-   * Two data sets may hold nearly the same patients, and would then give the second answer that one
-   * refuses.
-   */
-  private void requireNoNearCopy(Path own, Statistics.Summary answer, Sketch values)
-      throws IOException {
-    if (Files.notExists(root)) {
-      return;
-    }
-    List<Path> others;
-    try (Stream<Path> files = Files.walk(root)) {
-      others =
-          files
-              .filter(file -> file.toString().endsWith(".json") && !own.equals(file.getParent()))
-              .toList();
-    }
-    List<Statistics.Summary> near = new ArrayList<>();
-    for (Path file : others) {
-      Statistics.Summary earlier = read(file).answer();
-      if (isNear(answer, values, earlier, sketchFile(file))) {
-        near.add(Kinds.with(Kinds.with(earlier, "name", answer.name()), "date", answer.date()));
-      }
-    }
-    if (!near.isEmpty() && !near.contains(answer)) {
-      throw UserErrorException.refused(
-          "this site has answered for nearly the same values of %s from another data set, and gives no second answer: ask that data set"
-              .formatted(answer.name()));
-    }
-  }
-
-  /** An answer of an earlier release has no sketch, so its name and its count must decide. */
-  private boolean isNear(
-      Statistics.Summary answer, Sketch values, Statistics.Summary earlier, Path sketchFile)
-      throws IOException {
-    boolean sameName = Words.nameKey(answer.name()).equals(Words.nameKey(earlier.name()));
-    if (Files.notExists(sketchFile)) {
-      return sameName && Math.abs(answer.count() - earlier.count()) < least;
-    }
-    if (values.hasFewValues() && !sameName) {
+  /** An answer ends with its rows. Those of an early release are known only by their number. */
+  private static boolean isCurrent(Path file, Kept kept, Table table) throws IOException {
+    int column = table.indexOf(table.entries().of(kept.answer().name(), false).name());
+    if (column < 0 || kept.answer().count() + kept.answer().gaps() != table.rows()) {
       return false;
     }
-    byte[] json = BoundedFile.read(sketchFile, ConfigReader.MAX_CONFIG_BYTES);
-    return values.distance(ConfigReader.readJson(json, Sketch.class, sketchFile.toString()))
-        < least;
+    Path values = sketchFile(file);
+    return Files.notExists(values)
+        || sketch(table, column)
+            .equals(
+                ConfigReader.readJson(
+                    BoundedFile.read(values, ConfigReader.MAX_CONFIG_BYTES),
+                    Sketch.class,
+                    values.toString()));
+  }
+
+  private static Optional<Kept> current(Path file, Table table) throws IOException {
+    Kept kept = Files.notExists(file) ? null : read(file);
+    return kept != null && isCurrent(file, kept, table) ? Optional.of(kept) : Optional.empty();
   }
 
   private static Path sketchFile(Path answer) {
@@ -281,15 +255,18 @@ public final class SiteStatistics {
     if (column < 0) {
       return Optional.empty();
     }
-    Path byHeader = fileOf(directory, table.names().get(column));
-    if (!Files.notExists(byHeader)) {
-      return Optional.of(read(byHeader));
+    Optional<Kept> byHeader = current(fileOf(directory, table.names().get(column)), table);
+    if (byHeader.isPresent()) {
+      return byHeader;
     }
     List<Kept> all = new ArrayList<>(fresh);
     if (!Files.notExists(directory)) {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.json")) {
         for (Path file : files) {
-          all.add(read(file));
+          if (table.indexOf(table.entries().of(read(file).answer().name(), false).name())
+              == column) {
+            current(file, table).ifPresent(all::add);
+          }
         }
       }
     }

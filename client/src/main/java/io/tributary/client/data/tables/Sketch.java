@@ -26,6 +26,18 @@ public record Sketch(long digest, List<Integer> counts) {
     return new Sketch(digest, IntStream.of(counts).boxed().toList());
   }
 
+  /** Returns that of so many elements which cannot be told apart. */
+  public static Sketch ofEqual(long elements) {
+    int count = (int) Math.min(elements, Integer.MAX_VALUE);
+    return new Sketch(
+        elements, IntStream.range(0, BUCKETS).mapToObj(i -> i == 0 ? count : 0).toList());
+  }
+
+  /** Whether no element of the other is seen to be missing here. */
+  public boolean covers(Sketch other) {
+    return other.surplus(this) == 0 && (digest == other.digest || size() > other.size());
+  }
+
   /**
    * How many elements were added, or removed if those are more. It errs low, but is 0 only for
    * equal sets.

@@ -1,7 +1,5 @@
 package io.tributary.client.train.data;
 
-import io.tributary.client.data.DataSource;
-import io.tributary.client.data.files.SourceKeys;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
 import io.tributary.client.data.site.SiteTexts;
@@ -82,23 +80,6 @@ public final class Datasets {
     } catch (TaskRefusedException toldByTheAdmission) {
       return Optional.empty();
     }
-  }
-
-  /** Hashes the records that a job reads in these files; empty if they are not known here. */
-  public static Optional<Fingerprints> fingerprints(JobSpec job, DataSource source) {
-    if (job.model().external() != null) {
-      return Optional.empty();
-    } else if (job.modelConfig() instanceof TableConfig model) {
-      return Optional.of(
-          model.image() == null
-              ? Fingerprints.ofTable(source, model)
-              : Fingerprints.ofImages("images " + model.image(), source));
-    } else if (job.finetunesOnImages()) {
-      return !SourceKeys.holdsImages(source)
-          ? Optional.empty()
-          : Optional.of(Fingerprints.ofThumbnails(source));
-    }
-    return Optional.of(Fingerprints.ofTexts(source));
   }
 
   /** Refuses data that an analysis, or a model of rows or pixels, cannot read. */

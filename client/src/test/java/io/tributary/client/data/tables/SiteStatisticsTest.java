@@ -135,7 +135,7 @@ class SiteStatisticsTest {
     String rows = "p,Yes\n".repeat(8) + "p,YES\n".repeat(8) + "p,no\n".repeat(20);
     assertThat(answer(rows, "{name: X, values: [yes, No]}", null, true).columns().get(0).cells())
         .isEqualTo(Map.of("yes", 16L, "No", 20L));
-    assertThatThrownBy(() -> answer(rows + "p,no\n", "{name: x, values: [yes, no]}", null, true))
+    assertThatThrownBy(() -> answer(rows, "{name: x, values: [yes, no]}", null, true))
         .hasMessageContaining("no second answer");
   }
 
@@ -165,7 +165,15 @@ class SiteStatisticsTest {
 
   @Test
   void aKeptAnswerWithTinyOrHugeNumbersIsRepeated() throws IOException {
-    Statistics first = answer("p,-5e9\np,0.00001\np,9e9\np,10e9\n".repeat(20), "x", null, true);
-    assertThat(answer("p,1\n".repeat(40), "x", null, true)).isEqualTo(first);
+    String rows = "p,-5e9\np,0.00001\np,9e9\np,10e9\n".repeat(20);
+    assertThat(answer(rows, "x", null, true)).isEqualTo(answer(rows, "x", null, true));
+  }
+
+  @Test
+  void aWithdrawalEndsAKeptAnswerAlsoIfAnotherPersonComes() throws IOException {
+    String others = "p,0\n".repeat(20) + "p,1\n".repeat(20);
+    assertThat(answer(others + "p,1\n", "x", null, true).columns().get(0).sum()).isEqualTo("21");
+    assertThat(answer(others + "p,0\n", "x", null, true).columns().get(0).sum()).isEqualTo("20");
+    assertThat(answer(others, "x", null, true).columns().get(0).count()).isEqualTo(40);
   }
 }
