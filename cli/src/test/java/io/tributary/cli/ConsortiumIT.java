@@ -10,6 +10,7 @@ import io.tributary.coordinator.views.JobReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ class ConsortiumIT extends ExampleFederation {
     startSites("f");
 
     submit("counts", STATISTICS, "age", ALL);
-    submit("mistyped", TRAINING, "aeg", ALL);
+    queue("mistyped", TRAINING, "aeg", ALL);
     submit("killed", lasting(TRAINING), "age", ALL);
     awaitJob("killed", job -> job.round() >= 1);
     kill("e");
@@ -74,7 +75,7 @@ class ConsortiumIT extends ExampleFederation {
     awaitJob("absent", job -> job.round() >= 1);
     kill("f");
     submit("odds", ANALYSIS, "age", ALL);
-    submit("no-data-set", TRAINING, "age", "dataset: xrays\n" + ALL);
+    queue("no-data-set", TRAINING, "age", "dataset: xrays\n" + ALL);
     submit("labs-odds", ANALYSIS, "crp", LABS + "sites: [a, b, c]");
     submit("labs-model", TRAINING, "crp", LABS + "round: {cohort: 4}"); // e declines
     submit("no-site", STATISTICS, "age", "sites: [a, z]");
@@ -88,7 +89,7 @@ class ConsortiumIT extends ExampleFederation {
     ScratchDirectory.deleteTree(directory.resolve("machine"));
     config = "elsewhere/coordinator.yaml";
     startCoordinator();
-    submit("labs-at-e", ANALYSIS, "crp", LABS + "sites: [d, e]");
+    queue("labs-at-e", ANALYSIS, "crp", LABS + "sites: [d, e]");
     submit("labs-counts", STATISTICS, "crp", LABS + "sites: [a, f]");
     startSites("f");
 
@@ -222,6 +223,13 @@ class ConsortiumIT extends ExampleFederation {
     Files.writeString(
         directory.resolve("job.yaml"), "name: " + name + "\n" + kind.formatted(column) + keys);
     run(0, "job submit --job ~job.yaml --config ~" + config);
+  }
+
+  /** Skips the plan, by which {@code job submit} would refuse a job that its sites decline. */
+  private void queue(String name, String kind, String column, String keys) {
+    String job = "name: " + name + "\n" + kind.formatted(column) + keys;
+    new AdminClient(directory.resolve(config).resolveSibling("home"))
+        .submitBody(job.getBytes(StandardCharsets.UTF_8), uploaded -> {});
   }
 
   private JobView awaitEnd(String name) throws Exception {

@@ -121,7 +121,7 @@ class DatasetContractTest {
             .as("the persons of each site by %s", partition)
             .doesNotHaveDuplicates();
         for (SiteData site : sites) {
-          Dataset dataset = Datasets.atSite(job, site, true);
+          Dataset dataset = Datasets.atSite(job, site);
           Split split = dataset.split();
           ScoredRecords scored =
               dataset.validationSet().score(engine, firstWeights(job), ScoringProgress.SILENT);
@@ -154,8 +154,7 @@ class DatasetContractTest {
     SimulationOptions options =
         prepare(kind, kind.scenario(here, "iid").sites(1), DataKind.PRIVATE);
     JobSpec job = options.job();
-    Dataset dataset =
-        Datasets.atSite(job, DataKind.sites(options).values().iterator().next(), true);
+    Dataset dataset = Datasets.atSite(job, DataKind.sites(options).values().iterator().next());
     try (TrainingEngine engine = new TrainingEngine()) {
       Records.Split split = dataset.privateData(engine).records().split(new byte[32], job);
       ScoringSet validation = dataset.usable(split.heldOut());

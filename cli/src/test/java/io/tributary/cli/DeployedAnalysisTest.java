@@ -160,6 +160,10 @@ class DeployedAnalysisTest extends ExampleFederation {
             + "\npolicy: {require: secure-aggregation}\n");
     assertThat(run(3, "client explain --config ~strict.yaml --job ~open.yaml"))
         .contains("privacy: {masked: true}");
+    Files.writeString(directory.resolve("unsaid.yaml"), trees.replace("masked: true", ""));
+    assertThat(run(0, "client explain --config ~strict.yaml --job ~unsaid.yaml"))
+        .as("a plan adds the masks")
+        .contains("histograms");
     assertThat(run(0, "client explain --config ~a.yaml --job ~job.yaml"))
         .contains("histograms", "at most 16 rounds", "holds: at least 10 rows");
     start("a", "b", "c");

@@ -115,7 +115,7 @@ class ImageDataTest {
           JobSpec.fromYaml(
               "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [dark, bright]}}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}"
                   .formatted(seed));
-      assertThat(data.examples(job, true, problem -> {}).heldOut().count())
+      assertThat(data.examples(job, problem -> {}).heldOut().count())
           .isGreaterThanOrEqualTo(10)
           .matches(count -> count % 4 == 0);
       assertThat(data.tableRecords((TableConfig) job.modelConfig()).records().count())

@@ -52,12 +52,21 @@ final class ImageSites {
    */
   static void dicom(Path file, String patient, int centre, IntUnaryOperator pixels)
       throws IOException {
-    ByteBuffer out = ByteBuffer.allocate(1024).order(ByteOrder.LITTLE_ENDIAN).position(128);
+    dicom(file, patient, centre, 1, pixels);
+  }
+
+  static void dicom(Path file, String patient, int centre, int frames, IntUnaryOperator pixels)
+      throws IOException {
+    ByteBuffer out =
+        ByteBuffer.allocate(1024 * frames).order(ByteOrder.LITTLE_ENDIAN).position(128);
     out.put("DICM".getBytes(StandardCharsets.US_ASCII));
     text(out, 0x00020010, "UI", "1.2.840.10008.1.2.1\0");
     text(out, 0x00100020, "LO", patient);
     element(out, 0x00280002, "US", 2).putShort((short) 1);
     text(out, 0x00280004, "CS", "MONOCHROME2");
+    if (frames > 1) {
+      text(out, 0x00280008, "IS", Integer.toString(frames));
+    }
     for (int tag : new int[] {0x00280010, 0x00280011, 0x00280100, 0x00280101}) {
       element(out, tag, "US", 2).putShort((short) 16);
     }
@@ -65,8 +74,8 @@ final class ImageSites {
     element(out, 0x00280103, "US", 2).putShort((short) 0);
     text(out, 0x00281050, "DS", Integer.toString(centre));
     text(out, 0x00281051, "DS", "1000");
-    element(out, 0x7fe00010, "OW", 0).putInt(512);
-    IntStream.range(0, 256).map(pixels).forEach(value -> out.putShort((short) value));
+    element(out, 0x7fe00010, "OW", 0).putInt(512 * frames);
+    IntStream.range(0, 256 * frames).map(pixels).forEach(value -> out.putShort((short) value));
     Files.createDirectories(file.getParent());
     Files.write(file, Arrays.copyOf(out.array(), out.position()));
   }

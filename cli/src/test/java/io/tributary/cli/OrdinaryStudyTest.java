@@ -12,7 +12,6 @@ import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.results.JobView;
-import io.tributary.coordinator.sites.SiteView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
@@ -24,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -46,29 +44,30 @@ class OrdinaryStudyTest extends ExampleFederation {
   enum Model {
     LANGUAGE_MODEL(
         "text: [text]",
-        "rounds: 3, schedule: plain, model: {from: tiny, context-length: 32}, data: {held-out-share: 0.2}, local: {steps: 2, batch-size: 4, learning-rate: 0.0%d}",
-        i -> "{'text': '%d bottles on the wall'}".formatted(i)),
+        "rounds: 3, schedule: plain, model: {from: tiny, context-length: 32}, data: {held-out-share: 0.2}, local: {steps: 2, batch-size: 4, learning-rate: 0.0%d}"),
     CLASSIFIER(
         "text: [text], label: label",
-        "model: {from: tiny, context-length: 32, tuning: {kind: head-only}}, data: {classes: [x, y], held-out-share: 0.2}, seed: %d",
-        i -> "{'text': '%d %s', 'label': '%s'}".formatted(i, i % 3 == 0 ? "a" : "b", label(i))),
+        "model: {from: tiny, context-length: 32, tuning: {kind: head-only}}, data: {classes: [x, y], held-out-share: 0.2}, seed: %d"),
     TABLE(
         "",
-        "model: {preset: logistic-regression}, data: {label: {name: label, classes: [x, y]}, features: [{name: id, range: [0, 5000]}, {name: dose, range: [0, %d]}]}",
-        i -> "{'id': %d, 'dose': %d, 'label': '%s'}".formatted(i, i % 3, label(i)));
+        "model: {preset: logistic-regression}, data: {label: {name: label, classes: [x, y]}, features: [{name: id, range: [0, 5000]}, {name: dose, range: [0, %d]}]}");
 
     private final String reading;
     private final String keys;
-    private final IntFunction<String> record;
 
-    Model(String reading, String keys, IntFunction<String> record) {
+    Model(String reading, String keys) {
       this.reading = reading;
       this.keys = keys;
-      this.record = record;
     }
 
-    private static String label(int i) {
-      return i % 3 == 0 || i % 7 == 0 ? "x" : "y";
+    private String record(int i) {
+      String label = i % 3 == 0 || i % 7 == 0 ? "x" : "y";
+      return switch (this) {
+        case LANGUAGE_MODEL -> "{'text': '%d bottles on the wall'}".formatted(i);
+        case CLASSIFIER ->
+            "{'text': '%d %s', 'label': '%s'}".formatted(i, i % 3 == 0 ? "a" : "b", label);
+        case TABLE -> "{'id': %d, 'dose': %d, 'label': '%s'}".formatted(i, i % 3, label);
+      };
     }
   }
 
@@ -112,17 +111,20 @@ class OrdinaryStudyTest extends ExampleFederation {
     }
     completes("killed", "a", "b", "c");
 
-    // A solve is over in a moment, so its late site comes while it waits.
-    holds.get("a").updatesLeft.set(1);
-    submit("late", 6);
-    if (!solves) {
-      approve("late", "differ only by d", "a", "b", "c");
-    }
-    holds.get("a").reached.join();
     start("d");
-    until(() -> admin.job("late").job().sites().contains("d"));
+    agents.get("c").close();
+    until(() -> isConnected("d") && !isConnected("c"));
+    holds.get("a").updatesLeft.set(solves ? 3 : 2);
+    submit("late", 3);
+    approve("late", "differ only by c", "a", "b", "d");
+    holds.get("a").reached.join();
+    start("c");
+    until(() -> view("late").sites().contains("c"));
     holds.get("a").released.complete(true);
-    completes("late", "a", "b", "c");
+    completes("late", "a", "b", "d");
+    assertThat(view("late").sites().contains("c"))
+        .as("a solve keeps the sites of its first total, and rounds take a late site")
+        .isEqualTo(!solves);
 
     for (String site : ROWS.keySet()) {
       addRecords(site, ROWS.get(site), 30);
@@ -146,7 +148,7 @@ class OrdinaryStudyTest extends ExampleFederation {
     for (String site : ROWS.keySet()) {
       start(site);
     }
-    until(() -> admin.sites().stream().filter(SiteView::connected).count() == ROWS.size());
+    until(() -> ROWS.keySet().stream().allMatch(this::isConnected));
   }
 
   private void addRecords(String site, int from, int count) throws IOException {
@@ -154,7 +156,7 @@ class OrdinaryStudyTest extends ExampleFederation {
     Files.writeString(
         directory.resolve(site + ".jsonl"),
         IntStream.range(first, first + count)
-            .mapToObj(i -> model.record.apply(i).replace('\'', '"') + "\n")
+            .mapToObj(i -> model.record(i).replace('\'', '"') + "\n")
             .collect(Collectors.joining()),
         StandardOpenOption.CREATE,
         StandardOpenOption.APPEND);
@@ -188,7 +190,7 @@ class OrdinaryStudyTest extends ExampleFederation {
   private void kill(String site) throws InterruptedException {
     holds.get(site).reached.join();
     CompletableFuture<Void> closed = CompletableFuture.runAsync(agents.get(site)::close);
-    until(() -> admin.sites().stream().noneMatch(it -> it.site().equals(site) && it.connected()));
+    until(() -> !isConnected(site));
     holds.get(site).released.complete(true);
     closed.join();
   }
@@ -198,7 +200,7 @@ class OrdinaryStudyTest extends ExampleFederation {
         directory.resolve("job.yaml"),
         "{name: %s, round: {rejoin-grace-millis: 300}, %s}"
             .formatted(job, model.keys.formatted(setting)));
-    System.out.println("SUBMIT " + job + " " + run(0, "job submit --job ~job.yaml" + CONFIG));
+    run(0, "job submit --job ~job.yaml" + CONFIG);
   }
 
   /** Sees the job wait with this sentence, and lets these sites' stewards approve it. */
@@ -230,6 +232,10 @@ class OrdinaryStudyTest extends ExampleFederation {
         .contains(sites);
   }
 
+  private boolean isConnected(String site) {
+    return admin.sites().stream().anyMatch(it -> it.site().equals(site) && it.connected());
+  }
+
   private JobView view(String job) {
     return admin.job(job).job();
   }
@@ -239,11 +245,9 @@ class OrdinaryStudyTest extends ExampleFederation {
   }
 
   private void until(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + 40_000_000_000L;
+    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime() < end)
-          .as(() -> admin.jobs().getLast() + " " + admin.jobs().getFirst())
-          .isTrue();
+      assertThat(System.nanoTime() < end).as(() -> admin.jobs().toString()).isTrue();
       TimeUnit.MILLISECONDS.sleep(20); // polling, as a person does
     }
   }

@@ -135,6 +135,21 @@ class PatientIdsTest {
   }
 
   @Test
+  void aPrivateJobIsDeclinedForAFileOfSeveralFramesWithoutAnId() throws IOException {
+    ImageSites.dicom(directory.resolve("all/a/series.dcm"), "", 500, 5, at -> at);
+    SiteData data = site("all", 0, 40, n -> "");
+    JobSpec fromScratch =
+        JobSpec.fromYaml(
+            "{name: a, %s, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}"
+                .formatted(DataKind.PRIVATE));
+    assertThatThrownBy(() -> checkPrivately(fromScratch, data))
+        .hasMessageContaining("`person: COLUMN`");
+    assertThatThrownBy(() -> checkPrivately(job(0, "", ", " + DataKind.PRIVATE), data))
+        .hasMessageContaining("`person: COLUMN`");
+    checkPrivately(job(0, ", patient-ids: false", ", " + DataKind.PRIVATE), data);
+  }
+
+  @Test
   void aJobWithoutTheKeyProtectsSingleImagesAndSaysSo() throws IOException {
     SiteData data = site("all", 0, 40, PatientIdsTest::byFours);
     JobSpec job = job(0, ", patient-ids: false", ", " + DataKind.PRIVATE);
@@ -150,8 +165,7 @@ class PatientIdsTest {
         "{name: a, seed: %d, rounds: 1, data: {image: {width: 16, height: 16}, label: {classes: [a, b]}%s}, model: {preset: mlp}, local: {learning-rate: 1, batch-size: 1, steps: 1}, round: {cohort: 1}}";
     for (long seed = 0; seed < 5; seed++) {
       JobSpec job = JobSpec.fromYaml(yaml.formatted(seed, ""));
-      assertThat(((SiteTable) data).examples(job, true, problem -> {}).heldOut().count() % 4)
-          .isZero();
+      assertThat(((SiteTable) data).examples(job, problem -> {}).heldOut().count() % 4).isZero();
       assertThat(Datasets.of(job, data).groups()).hasSize(20);
     }
     JobSpec secret =

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.training.jobs.JobFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,8 +94,8 @@ class PyTorchFineTuningTest extends ExampleFederation {
     federate("messages");
     start("north", "south");
     job("a", QUANTIZED, "data: {classes: [visit, bill]}, round: {cohort: 2, max-attempts: 1}");
-    run(0, "job submit --job ~job.yaml --config ~coordinator.yaml");
-    assertThat(coordinator.jobs().ended("a").get().outcome()).isEqualTo("failed");
+    assertThat(coordinator.run(JobFiles.read(directory.resolve("job.yaml"))).get().outcome())
+        .isEqualTo("failed");
     assertThat(run(0, "job show a --config ~coordinator.yaml"))
         .containsPattern("south.*pip install torch transformers peft bitsandbytes");
     assertThat(directory.resolve("south-home")).exists();

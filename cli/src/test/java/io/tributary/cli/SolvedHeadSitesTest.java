@@ -1,19 +1,23 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.ClientAgent;
 import io.tributary.client.SiteConfig;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
+import io.tributary.coordinator.AdminClient;
 import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -135,7 +139,17 @@ class SolvedHeadSitesTest extends ExampleFederation {
   void aJobThatAllSitesDeclinedHasNotChangedItsHead() throws Exception {
     federateImages("model: {from: 'TINY', tuning: {kind: lora}}, dataset: absent");
     start("north", "south");
-    run(1, "job submit --wait --job ~job.yaml" + CONFIG);
+    await("site list" + CONFIG, "north");
+    await("site list" + CONFIG, "south");
+    assertThat(run(3, "job submit --wait --job ~job.yaml" + CONFIG))
+        .contains("not taking part: north, south", "nothing was submitted");
+    assertThat(coordinator.jobs().list().get()).isEmpty();
+    JobSpec job = JobFiles.read(directory.resolve("job.yaml"));
+    assertThatThrownBy(() -> new AdminClient(directory.resolve("coordinator-home")).submit(job))
+        .hasMessageContaining("cannot reach its quorum of 2 without north, south");
+
+    // Sites may also decline a job that was queued before they came.
+    assertThat(coordinator.run(job).get().isCompleted()).isFalse();
     assertThat(run(0, "job fetch a --out ~model" + CONFIG))
         .contains("has not trained the model at all");
     run(0, "model export --model ~model --format peft --out ~export");

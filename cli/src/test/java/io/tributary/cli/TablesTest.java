@@ -231,10 +231,10 @@ class TablesTest extends ExampleFederation {
     assertThat(run(0, "job show patients --config ~coordinator.yaml"))
         .contains("The loss is capped at", "2/2");
     run(0, "predict --data ~new.csv --model " + finished.get("south").take());
-    for (String job : List.of("job", "plain")) {
-      assertThat(run(3, "job check --config ~coordinator.yaml --job ~" + job + ".yaml"))
-          .containsPattern("south +no +300 +- +-\n.*budget");
-    }
+    assertThat(run(3, "job check --config ~coordinator.yaml --job ~job.yaml"))
+        .containsPattern("south +no +300 +- +-\n.*budget");
+    assertThat(run(3, "job check --config ~coordinator.yaml --job ~plain.yaml"))
+        .containsPattern("south +no +- +- +-\n.*requires differential privacy");
     assertThat(run(0, "client budget --config ~south.yaml"))
         .containsPattern("patients\\S+ +5 +6 +0 +3\\.\\d+\n");
     assertThat(run(3, "client explain" + atSouth)).contains("would be spent in round");

@@ -31,6 +31,9 @@ class BuildersTest {
   private static final List<String> WITHOUT_SETTER =
       List.of("AgentOptions.limits", "AgentOptions.crash");
 
+  /** Sets a key of a component whose type is internal. */
+  private static final String SHORT_FORM = "SiteConfig.require";
+
   static Stream<Class<?>> builders() {
     return new ClassFileImporter()
             .importPackages(
@@ -51,7 +54,8 @@ class BuildersTest {
     assertThat(
             Stream.of(builder.getMethods())
                 .filter(method -> method.getReturnType() == builder)
-                .map(Method::getName))
+                .map(Method::getName)
+                .filter(name -> !SHORT_FORM.equals(type.getSimpleName() + "." + name)))
         .hasSameElementsAs(
             Stream.of(type.getRecordComponents())
                 .map(RecordComponent::getName)

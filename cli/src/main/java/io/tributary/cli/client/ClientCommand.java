@@ -191,7 +191,7 @@ final class ClientCommand extends Noun {
           (offered == null) != (job == null),
           "state either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
-      FileAtSite file = offered == null ? new FileAtSite(job) : null;
+      FileAtSite file = offered == null ? new FileAtSite(job, site) : null;
       JobSpec stated = file == null ? null : file.job();
       Optional.ofNullable(file).flatMap(of -> of.poolingAdvice(site)).ifPresent(err()::println);
       if (stated != null && !asOffered(stated, site).equals(stated)) {
@@ -435,7 +435,7 @@ final class ClientCommand extends Noun {
 
     @Override
     public Integer call() {
-      FileAtSite file = job == null ? null : new FileAtSite(job);
+      FileAtSite file = job == null ? null : new FileAtSite(job, site());
       JobSpec spec = file == null ? null : asOffered(file.job(), site());
       Require.that(
           spec == null || dataset == null || dataset.equals(spec.dataset()),

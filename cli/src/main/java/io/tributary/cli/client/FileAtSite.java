@@ -4,7 +4,10 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.PolicyChecks;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Objective;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.program.Trait;
+import io.tributary.common.stated.MaskedJobs;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.stated.TrainedTable;
@@ -23,9 +26,26 @@ final class FileAtSite {
   private final StatedJob stated;
   private final JobSpec job;
 
-  FileAtSite(Path file) {
+  FileAtSite(Path file, SiteConfig site) {
     stated = StatedJobs.read(file);
-    job = stated.resolve(() -> JobFiles.DEFAULT_SITES).job();
+    JobSpec written = stated.resolve(() -> JobFiles.DEFAULT_SITES).job();
+    job = planned(Submission.of(stated, written), site.offeredDatasets().policyFor(written));
+  }
+
+  /** A plan adds the masks and the least cell that a site requires, if the job allows them. */
+  private static JobSpec planned(Submission file, SitePolicy policy) {
+    JobSpec job = file.job();
+    if (policy.require() != Requirement.SECURE_AGGREGATION) {
+      return job;
+    } else if (MaskedJobs.isPlain(job) && MaskedJobs.obstacle(file).isEmpty()) {
+      job = MaskedJobs.of(file).job();
+    }
+    return job.masksUpdates()
+            && job.privacy().leastCell() == null
+            && !job.method().isAnalysis()
+            && job.objective() != Objective.LANGUAGE_MODEL
+        ? MaskedJobs.pooling(job, policy.leastCell())
+        : job;
   }
 
   boolean leavesCohortOpen() {

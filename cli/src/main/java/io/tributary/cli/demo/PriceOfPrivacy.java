@@ -141,7 +141,7 @@ public record PriceOfPrivacy(String score, List<Row> rows) {
             data.tableRecords((TableConfig) job.modelConfig())
                 .records()
                 .split(SharedMemory.splitSecret(name), job)));
-    split.values().forEach(data -> data.examples(scoring, true, known -> {}));
+    split.values().forEach(data -> data.examples(scoring, known -> {}));
     var unusedResult = Demo.simulate(job, split, out, audience);
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), job.name()).modelDirectory();

@@ -45,7 +45,10 @@ final class RoundTexts {
 
   /** Prints each round's loss and scores, and then those of the job's model at every site. */
   void print() {
-    Optional<Round> scored = result.with(all -> all.scores() != null);
+    Optional<Round> scored =
+        result
+            .with(all -> all.scores() != null)
+            .or(() -> result.kept().filter(Round::hasMainScores));
     rounds(scored.map(round -> round.all().scores()));
     result
         .rounds()
@@ -138,13 +141,13 @@ final class RoundTexts {
     sites.forEach((site, own) ->
         out.printf(row, site, own.loss() == null ? own.reason() : cells(shown, own)));
     String scorers = sites.isEmpty() ? "the test data" : shown.scoredSites(job).count();
-    RunEnding.verdict(scorers, spec, Objects.requireNonNull(shown.all().scores()))
-        .forEach(out::println);
+    Optional.ofNullable(shown.all().scores())
+        .ifPresent(scores -> RunEnding.verdict(scorers, spec, scores).forEach(out::println));
   }
 
   private String cells(Round shown, Scored own) {
     return "%9s %9s".formatted(own.examples(), RoundsTable.number(own.loss(), 3))
-        + (own.scores() == null
+        + (Measure.columns(spec).stream().allMatch(measure -> own.get(measure).isEmpty())
             ? ""
             : RoundsTable.scoreCells(spec, own)
                 + intervals(

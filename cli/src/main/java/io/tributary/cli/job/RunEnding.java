@@ -5,6 +5,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.ValidationJob;
+import io.tributary.common.measures.Measure;
 import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.measures.Scored;
 import io.tributary.coordinator.job.BestRound;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -100,8 +102,17 @@ public final class RunEnding {
             scored.examples(),
             ScoreWords.unit(job),
             loss(scored),
-            scored.scores() == null ? "" : "; " + ScoreWords.sentence(job, scored.scores()),
+            scored.scores() == null
+                ? mainScore(job, scored)
+                : "; " + ScoreWords.sentence(job, scored.scores()),
             RoundsTable.counts(job, scored, "; "));
+  }
+
+  private static String mainScore(JobSpec job, Scored scored) {
+    return Measure.columns(job).stream()
+        .flatMap(measure ->
+            scored.get(measure).map(value -> "; " + measure.head(job) + " " + value).stream())
+        .collect(Collectors.joining());
   }
 
   private static String loss(Scored scored) {

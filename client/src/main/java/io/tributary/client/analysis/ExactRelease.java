@@ -74,7 +74,7 @@ public final class ExactRelease {
           ofSets(
               job, policy, () -> SETS.get(data, "", () -> RecordSketches.of(data.images().get()))));
     } else if (data instanceof SiteTable site && job.modelConfig() instanceof TableConfig) {
-      TableExamples examples = site.examples(job, true, toldByThePlan -> {});
+      TableExamples examples = site.examples(job, toldByThePlan -> {});
       if (examples.check().refusal() != null) {
         throw new TaskRefusedException(examples.check().refusal());
       }

@@ -6,13 +6,14 @@ import io.tributary.client.data.images.SiteImages;
 import io.tributary.client.data.tables.Sketch;
 import io.tributary.client.data.texts.TextStore;
 import io.tributary.common.random.CounterRandom;
-import java.util.Collection;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.NullMarked;
@@ -73,30 +74,33 @@ final class RecordSketches {
       IntToLongFunction person,
       IntToLongFunction content,
       IntFunction<@Nullable String> labels) {
-    Map<Long, Long> all = new HashMap<>();
-    Map<String, Map<Long, Long>> classes = new HashMap<>();
+    long[] hashes = new long[count];
+    Map<String, IntStream.Builder> classes = new HashMap<>();
     for (int record = 0; record < count; record++) {
       String label = Objects.toString(labels.apply(record), "");
-      long hash =
+      hashes[record] =
           CounterRandom.deriveSeed(content.applyAsLong(record), CounterRandom.streamOf(label));
-      all.merge(person.applyAsLong(record), hash, Long::sum);
       if (!label.isEmpty() && classes.size() <= MAX_CLASSES) {
-        classes
-            .computeIfAbsent(label, _ -> new HashMap<>())
-            .merge(person.applyAsLong(record), hash, Long::sum);
+        classes.computeIfAbsent(label, _ -> IntStream.builder()).add(record);
       }
     }
-    Map<String, RowSet> sets = new TreeMap<>(Map.of(unit, set(all.values())));
+    Map<String, RowSet> sets = new TreeMap<>();
+    sets.put(unit, set(IntStream.range(0, count).toArray(), person, hashes));
     if (classes.size() <= MAX_CLASSES) {
-      classes.forEach((label, persons) ->
+      classes.forEach((label, records) ->
           sets.put(
               "%slabel = %s%s%s".formatted(UsedRows.WITH, label, UsedRows.IN, unit),
-              set(persons.values())));
+              set(records.build().toArray(), person, hashes)));
     }
     return sets;
   }
 
-  private static RowSet set(Collection<Long> persons) {
-    return set(Sketch.of(persons.stream().mapToLong(Long::longValue)));
+  private static RowSet set(int[] records, IntToLongFunction person, long[] hashes) {
+    long[] persons = IntStream.of(records).mapToLong(person).sorted().distinct().toArray();
+    long[] sums = new long[persons.length];
+    for (int record : records) {
+      sums[Arrays.binarySearch(persons, person.applyAsLong(record))] += hashes[record];
+    }
+    return set(Sketch.of(LongStream.of(sums)));
   }
 }

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
@@ -78,13 +77,14 @@ final class TableSketches {
       int column = column(names.get(f), f == 0);
       long ofColumn = CounterRandom.deriveSeed(0, keys(column));
       double[] values = valuesOf.apply(f);
-      Map<Double, List<Integer>> places =
-          IntStream.range(0, rows.length).boxed().collect(Collectors.groupingBy(i -> values[i]));
+      Map<Double, IntStream.Builder> rowsOf = new HashMap<>();
+      for (int i = 0; i < rows.length; i++) {
+        rowsOf.computeIfAbsent(values[i], _ -> IntStream.builder()).add(rows[i]);
+      }
       List<String> words = features.get(f).values();
       for (int value = 0; value < words.size() && sets.size() < MAX_VALUES; value++) {
         int[][] persons =
-            byPerson(
-                places.getOrDefault((double) value, List.of()).stream().mapToInt(i -> rows[i]));
+            byPerson(rowsOf.getOrDefault((double) value, IntStream.builder()).build());
         if (persons.length >= minPersons) {
           sets.put(
               "%s%s = %s%s%08x/00000000"

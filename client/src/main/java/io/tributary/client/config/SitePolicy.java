@@ -21,12 +21,9 @@ import java.util.Objects;
  *     budget, else {@code TRIBUTARY_REQUIRE}, else differential privacy
  * @param maxModelBytes largest model, 1 to 8 GiB; default 1 GiB
  * @param maxStepsPerTask most optimizer steps in one task; default 10 million
- * @param oneClass whether a table with one class only takes part, which tells the coordinator the
- *     class of every row; default false
  * @param columns the only ones of a table that a job may read, by the job's names; default: all
  * @param trustedSites a file with a name and a key's fingerprint in each line: whom this site knows
  *     to be real
- * @param repeatMasked allows a model again from which a masked round was published; default false
  * @param jobs the only ones that are taken: digests, or names with {@code *} for any text
  * @param models likewise: presets, or digests of models, of their programs or of their base models
  * @param maxRounds most updates for one job
@@ -44,8 +41,6 @@ import java.util.Objects;
  *     unless differential privacy, statistics, models or metrics restricts what leaves
  * @param maxBaseBytes largest model with its base model; default: max-model-bytes if that is
  *     stated, else 33 GiB
- * @param refuseSimilarRows whether statistics, an analysis or a solved model of a table is refused
- *     whose rows differ by only a few persons from those of an earlier one; default false
  * @param listNames whether the coordinator may list the names of data sets and columns; default
  *     false
  * @param sharedNoise whether jobs may rely on the noise of the trusted sites; default false
@@ -56,10 +51,8 @@ public record SitePolicy(
     Requirement require,
     Long maxModelBytes,
     Long maxStepsPerTask,
-    Boolean oneClass,
     List<String> columns,
     String trustedSites,
-    Boolean repeatMasked,
     List<String> jobs,
     List<String> models,
     Integer maxRounds,
@@ -73,7 +66,6 @@ public record SitePolicy(
     Integer leastCell,
     List<AnalysisRules.Method> analyses,
     Long maxBaseBytes,
-    Boolean refuseSimilarRows,
     Boolean listNames,
     Boolean sharedNoise,
     Boolean sendLabels) {
@@ -119,8 +111,6 @@ public record SitePolicy(
     positive("max-bytes", maxBytes);
     positive("max-hours", maxHours);
     positive("least-cohort", leastCohort);
-    oneClass = oneClass != null && oneClass;
-    repeatMasked = Boolean.TRUE.equals(repeatMasked);
     columns = columns == null ? null : columns.stream().toList();
     maxBaseBytes =
         maxBaseBytes != null
@@ -174,10 +164,8 @@ public record SitePolicy(
     private Requirement require;
     private Long maxModelBytes;
     private Long maxStepsPerTask;
-    private Boolean oneClass;
     private List<String> columns;
     private String trustedSites;
-    private Boolean repeatMasked;
     private List<String> jobs;
     private List<String> models;
     private Integer maxRounds;
@@ -191,7 +179,6 @@ public record SitePolicy(
     private Integer leastCell;
     private List<AnalysisRules.Method> analyses;
     private Long maxBaseBytes;
-    private Boolean refuseSimilarRows;
     private Boolean listNames;
     private Boolean sharedNoise;
     private Boolean sendLabels;
@@ -213,11 +200,6 @@ public record SitePolicy(
       return this;
     }
 
-    public Builder oneClass(Boolean oneClass) {
-      this.oneClass = oneClass;
-      return this;
-    }
-
     public Builder columns(List<String> columns) {
       this.columns = columns;
       return this;
@@ -225,11 +207,6 @@ public record SitePolicy(
 
     public Builder trustedSites(String trustedSites) {
       this.trustedSites = trustedSites;
-      return this;
-    }
-
-    public Builder repeatMasked(Boolean repeatMasked) {
-      this.repeatMasked = repeatMasked;
       return this;
     }
 
@@ -298,11 +275,6 @@ public record SitePolicy(
       return this;
     }
 
-    public Builder refuseSimilarRows(Boolean refuseSimilarRows) {
-      this.refuseSimilarRows = refuseSimilarRows;
-      return this;
-    }
-
     public Builder listNames(Boolean listNames) {
       this.listNames = listNames;
       return this;
@@ -324,10 +296,8 @@ public record SitePolicy(
           require,
           maxModelBytes,
           maxStepsPerTask,
-          oneClass,
           columns,
           trustedSites,
-          repeatMasked,
           jobs,
           models,
           maxRounds,
@@ -341,7 +311,6 @@ public record SitePolicy(
           leastCell,
           analyses,
           maxBaseBytes,
-          refuseSimilarRows,
           listNames,
           sharedNoise,
           sendLabels);

@@ -90,7 +90,7 @@ public final class Records {
     return persons;
   }
 
-  /** Whether these are images with DICOM's Patient ID, by which no record is formed. */
+  /** Whether these are images with DICOM's Patient ID or several frames, which form no record. */
   public boolean haveIds() {
     return haveIds;
   }

@@ -19,7 +19,12 @@ final class HeadSumsReview {
     return List.of(
         Disclosure.of(sums.payload()).text()
             + (Trait.POOLED_CELLS.holdsFor(job)
-                ? " " + Disclosure.POOLED_COUNTS.text() + " " + Disclosure.OWN_SCORES.text()
+                ? " "
+                    + Disclosure.POOLED_COUNTS.text()
+                    + " "
+                    + Disclosure.OWN_SCORES.text()
+                    + " "
+                    + Disclosure.MAIN_SCORE.text()
                 : ""),
         String.format(
             Locale.ROOT,

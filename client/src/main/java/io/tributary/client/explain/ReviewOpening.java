@@ -11,6 +11,7 @@ import io.tributary.common.job.Method;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.page.Sheet;
+import io.tributary.common.program.ClosingTotal;
 import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.JobNoise;
 import io.tributary.common.program.Release;
@@ -202,9 +203,10 @@ public final class ReviewOpening {
   private static List<String> ofEvaluations(JobSpec job, UpdateExplanation leaving) {
     return leaving.withheld().contains(MetricNames.LOSS)
         ? List.of("No result of an evaluation leaves, because this site's policy withholds it.")
-        : Disclosure.ofValidation(job.protectsRecords(), leaving.withheld().isEmpty()).stream()
-            .map(Disclosure::text)
-            .toList();
+        : (leaving.withheld().isEmpty() && ClosingTotal.of(job).isPresent()
+                ? List.of(Disclosure.VALIDATION, Disclosure.MAIN_SCORE)
+                : Disclosure.ofValidation(job.protectsRecords(), leaving.withheld().isEmpty()))
+            .stream().map(Disclosure::text).toList();
   }
 
   private static String rounds(JobSpec job) {

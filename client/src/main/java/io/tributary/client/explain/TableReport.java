@@ -118,10 +118,10 @@ public record TableReport(
     } else if (job != null && (job.protectsRecords() || site.budgets().demandsNoise(job))) {
       problems.addAll(DataReport.privateFindings(site, job, data));
       problems.addAll(DataReport.ofOtherBudgets(config, job));
-      review = Datasets.toReview(job, data, true).map(Dataset::privateReview).orElse(review);
+      review = Datasets.toReview(job, data).map(Dataset::privateReview).orElse(review);
       problems.addAll(review.problems());
     } else if (job != null) {
-      review = Datasets.toReview(job, data, true).map(Dataset::review).orElse(review);
+      review = Datasets.toReview(job, data).map(Dataset::review).orElse(review);
       problems.addAll(review.problems());
       String refusal =
           DataChecks.refusal(

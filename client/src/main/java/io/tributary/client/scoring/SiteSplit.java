@@ -37,7 +37,7 @@ public final class SiteSplit {
   /** The secret is the site's, by which a private job draws its validation records. */
   public static SiteSplit of(SiteName site, JobSpec job, SiteData data, Supplier<byte[]> secret) {
     try (ModelTrainer trainer = new ModelTrainer(null, data)) {
-      Dataset dataset = Datasets.atSite(job, data, true);
+      Dataset dataset = Datasets.atSite(job, data);
       return job.protectsRecords()
           ? bySecret(site, job, dataset, trainer.records(job).records().split(secret.get(), job))
           : bySeed(site, job, dataset);

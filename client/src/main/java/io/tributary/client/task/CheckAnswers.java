@@ -121,7 +121,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     }
     if (accepts && describes && job.data().features() != null && !job.protectsRecords()) {
       table()
-          .map(own -> own.examples(job, true, toldByTheCheck -> {}))
+          .map(own -> own.examples(job, toldByTheCheck -> {}))
           .ifPresent(examples -> answer.addAllDroppingColumns(examples.droppingColumns()));
     }
     if (mayRead
@@ -144,7 +144,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
         : conversations(job, PolicyChecks.givesStatistics(policy), data);
   }
 
-  static Optional<ConversationFit> conversations(
+  private static Optional<ConversationFit> conversations(
       JobSpec job, boolean givesStatistics, Supplier<Optional<SiteData>> data) {
     if (!Disclosure.describesConversations(job)) {
       return Optional.empty();
@@ -161,7 +161,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
     try {
       conversations(job, true, () -> Optional.of(data)).ifPresent(answer::setConversations);
       if (job.method() == Method.JOINT_STEPS) {
-        answer.setUsableRows(Datasets.atSite(job, data, true).count());
+        answer.setUsableRows(Datasets.atSite(job, data).count());
       }
     } catch (UserErrorException | TaskRefusedException toldElsewhere) {
       // The first task gives the reason.
@@ -173,7 +173,7 @@ public record CheckAnswers(JobSpec job, SitePolicy policy, Supplier<Optional<Sit
   private static CheckAnswer size(JobSpec job, SiteData data) {
     CheckAnswer.Builder answer = CheckAnswer.newBuilder();
     try {
-      long examples = Datasets.atSite(job, data, true).roughExamples();
+      long examples = Datasets.atSite(job, data).roughExamples();
       // A site that says this also gives its exact count of usable records.
       answer.setRoughExamples(
           job.method() != Method.BALANCED_ROUNDS

@@ -12,6 +12,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.job.Requirement;
 import io.tributary.common.job.Scores;
 import io.tributary.common.measures.Measure;
+import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.measures.Scored;
 import io.tributary.common.program.ClosingTotal;
 import io.tributary.common.scores.RightAnswers;
@@ -49,7 +50,7 @@ final class ClearScores {
    */
   static boolean areEnough(JobSpec job, long examples, Supplier<Optional<Dataset>> data) {
     boolean countsTokens =
-        job.objective() == Objective.TOKEN_CLASSIFICATION || !Measure.counted(job).isEmpty();
+        job.objective() == Objective.TOKEN_CLASSIFICATION || ScoreWords.countsTokens(job);
     return examples >= MIN_RECORDS
         && (!countsTokens
             || data.get()
@@ -73,19 +74,19 @@ final class ClearScores {
 
   /** Returns the report without its counts by class and its histograms. */
   static SiteReport of(JobSpec job, LocalEvaluation found) {
-    boolean plain = job.countsRightTokens() || !Measure.counted(job).isEmpty();
+
     return new SiteReport(
         new LocalEvaluation(
             found.lossTotal(),
             found.exampleCount(),
-            job.countsRightTokens() && found.answers().counts().size() == 1
+            ScoreWords.countsTokens(job) && found.answers().counts().size() == 1
                 ? new AnswerSums(found.answers().counts(), List.of())
                 : AnswerSums.NONE,
             null,
             overEnough(found.rightAnswers())),
         null,
         Optional.empty(),
-        plain ? null : main(job, found),
+        ScoreWords.countsTokens(job) ? null : main(job, found),
         null);
   }
 

@@ -212,7 +212,7 @@ public final class ClientTraining {
   private Optional<Dataset> dataset(JobSpec job) {
     return gate.plannedData(job)
         .filter(any -> job.model().external() == null)
-        .map(own -> Datasets.atSite(job, own, true));
+        .map(own -> Datasets.atSite(job, own));
   }
 
   /** An accuracy is not sent with the update, as the evaluation decides whether it may leave. */

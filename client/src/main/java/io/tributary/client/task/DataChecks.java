@@ -215,9 +215,6 @@ public final class DataChecks {
     SiteCheck check = new SiteCheck(null, null);
     try {
       PolicyChecks.objectionToModel(policy, job).ifPresent(DataChecks::refuseFor);
-      if (run != null) {
-        SpendAccount.requirePrivate(job); // whatever the data is, as for a task
-      }
       PrivateData data = records(job, trainer);
       check =
           new SiteCheck(

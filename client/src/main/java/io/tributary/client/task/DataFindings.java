@@ -33,7 +33,7 @@ public final class DataFindings {
    */
   public static List<DataProblem> warnings(JobSpec job, SiteData data) {
     try {
-      Dataset dataset = Datasets.atSite(job, data, true);
+      Dataset dataset = Datasets.atSite(job, data);
       List<DataProblem> problems = new ArrayList<>(dataset.warnings());
       problems.addAll(
           job.protectsRecords()
@@ -57,7 +57,7 @@ public final class DataFindings {
     try {
       return Trait.EXACT_TABLE_MODEL.holdsFor(job)
               && !Trait.POOLED_CELLS.holdsFor(job)
-              && Datasets.atSite(job, data, true).split() instanceof Split.OfRows rows
+              && Datasets.atSite(job, data).split() instanceof Split.OfRows rows
           ? Optional.of(new CoarseRows(rows.scaled(), rows.training(), rows.persons(), leastCell))
           : Optional.empty();
     } catch (TaskRefusedException toldByThePlan) {
@@ -68,7 +68,7 @@ public final class DataFindings {
   /** Lists the problems under a job without DP-SGD. Data of another kind has none. */
   public static List<DataProblem> of(JobSpec job, SiteData data) {
     try {
-      return Datasets.atSite(job, data, true).findings();
+      return Datasets.atSite(job, data).findings();
     } catch (TaskRefusedException toldByThePlan) {
       return List.of();
     }

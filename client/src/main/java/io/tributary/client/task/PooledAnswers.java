@@ -87,7 +87,7 @@ final class PooledAnswers {
     return policy.approval() != SitePolicy.Approval.STEWARD
         && PolicyChecks.objectionToModel(policy, plain).isEmpty()
         && data instanceof SiteTable table
-        && table.examples(plain, true, toldByTheCheck -> {}).check().refusal() == null
+        && table.examples(plain, toldByTheCheck -> {}).check().refusal() == null
         && DataFindings.coarseRows(plain, data, policy.leastCell())
             .filter(rows -> rows.refusal().isEmpty())
             .filter(rows -> !rows.widelyMerged().contains(job.data().label().name()))

@@ -66,7 +66,7 @@ public final class SiteClasses {
     try {
       return job.model().external() != null || new JobClasses(job).names().isEmpty()
           ? Optional.empty()
-          : data.get().map(own -> question.apply(Datasets.atSite(job, own, true)));
+          : data.get().map(own -> question.apply(Datasets.atSite(job, own)));
     } catch (TaskRefusedException | UserErrorException toldByTheAdmission) {
       return Optional.empty();
     }

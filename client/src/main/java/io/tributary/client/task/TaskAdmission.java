@@ -438,7 +438,10 @@ public final class TaskAdmission implements JobExaminer {
         fresh.reload(job);
       }
     } catch (TaskRefusedException e) {
-      return Checked.refused(e, Kind.UNFIT);
+      // No budget covers a job without noise.
+      boolean lacksNoise =
+          account.governs(job) && !job.protectsRecords() && datasets.lackFor(job).isEmpty();
+      return Checked.refused(e, lacksNoise ? Kind.OVER_BUDGET : Kind.UNFIT);
     }
     SitePolicy policy = datasets.policyFor(job);
     Checked checked =

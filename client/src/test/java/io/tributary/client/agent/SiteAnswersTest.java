@@ -110,7 +110,7 @@ final class SiteAnswersTest extends AskedSite {
     untilDone = true;
     start(BUDGET);
     assertThat(ask(job("others", "sites: [south]"))).startsWith("REFUSES");
-    assertThat(ask(job("plain", ""))).contains("REFUSES", "privacy budget");
+    assertThat(ask(job("plain", ""))).contains("REFUSES", "requires differential privacy");
     assertThat(agent.ending().get().kind().exitCode()).isEqualTo(3);
   }
 

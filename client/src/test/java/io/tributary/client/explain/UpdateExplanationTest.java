@@ -126,7 +126,11 @@ final class UpdateExplanationTest {
                     "whole_answers",
                     "right_answers",
                     "whole_calls",
-                    "right_calls")));
+                    "right_calls",
+                    "main_score.measure",
+                    "main_score.value",
+                    "masked_scores.site_key",
+                    "masked_scores.upload")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

@@ -76,13 +76,24 @@ public final class LastLayer {
         || model.head().languageModel()) {
       return Optional.empty();
     }
-    String name = Architecture.of(model).map(Architecture::output).orElse(ModelTensors.CLASSIFIER);
+    String name = outputOf(model);
     Layout layout = model.layout();
     return layout
         .find(ModelTensors.weight(name))
         .filter(weight -> !model.isInBase(weight.name()))
         .map(weight ->
             new LastLayer(model, weight, layout.find(ModelTensors.bias(name)).orElse(null)));
+  }
+
+  private static String outputOf(ModelConfig config) {
+    return config instanceof TransformerConfig model
+        ? Architecture.of(model).map(Architecture::output).orElse(ModelTensors.CLASSIFIER)
+        : config instanceof TableConfig ? "output" : ModelTensors.CLASSIFIER;
+  }
+
+  /** Returns the bias of any classifier's logits, if it has one under the usual name. */
+  public static Optional<TensorSpec> outputBias(ModelConfig config) {
+    return config.layout().find(ModelTensors.bias(outputOf(config)));
   }
 
   public Set<String> tensors() {

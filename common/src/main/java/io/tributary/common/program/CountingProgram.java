@@ -1,6 +1,7 @@
 package io.tributary.common.program;
 
 import io.tributary.common.analysis.SumFormat;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.head.StoredFields;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
@@ -9,6 +10,7 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.masks.MaskedSum;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.store.FloatFile;
+import io.tributary.common.tensor.TensorSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -26,6 +28,9 @@ import java.util.stream.Stream;
 public record CountingProgram(RoundProgram inner) implements RoundProgram {
   /** The classes are counted again whenever a solve begins anew without a lost site. */
   private static final int MAX_COUNTS = 10;
+
+  /** About one in a thousand. With less, a few validation records would decide the loss. */
+  private static final float MUTED_BIAS = -7;
 
   /** Whether a job trains a model with classes, labels or tags that Tributary reads itself. */
   public static boolean learnsClasses(JobSpec job) {
@@ -175,7 +180,9 @@ public record CountingProgram(RoundProgram inner) implements RoundProgram {
     Written written;
     if (step.payload() == Payload.CLASS_COUNTS) {
       counted.take(step.sequence(), uploads.total());
-      written = unchanged(from, model, state);
+      written =
+          new Written(
+              muted(counted, from.model(), model), copy(from.state(), state, inner.stateValues()));
     } else {
       int own = step.sequence() - counted.steps;
       written =
@@ -189,10 +196,30 @@ public record CountingProgram(RoundProgram inner) implements RoundProgram {
     }
   }
 
-  private Written unchanged(Checkpoint from, Path model, Path state) throws IOException {
-    return new Written(
-        copy(Optional.of(from.model()), model, job().modelConfig().layout().parameterCount()),
-        copy(from.state(), state, inner.stateValues()));
+  /**
+   * Copies the model, and returns the copy's checksum. A few local steps would not teach a new head
+   * that a class never occurs, so its bias says that from the start.
+   */
+  private long muted(Counted counted, Path from, Path to) throws IOException {
+    JobSpec job = job();
+    long checksum = copy(Optional.of(from), to, job.modelConfig().layout().parameterCount());
+    boolean knowsClasses =
+        job.model().initialWeights() != null
+            || (job.model().base() != null && job.model().base().classifier());
+    TensorSpec bias = LastLayer.outputBias(job.modelConfig()).orElse(null);
+    if (knowsClasses || job.method().solvesHead() || bias == null || bias.size() != outputs()) {
+      return checksum;
+    }
+    try (FloatFile model = FloatFile.open(to, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      float[] values = new float[outputs()];
+      model.read(bias.offset(), values, 0, values.length);
+      checksum -= FloatFile.checksum(bias.offset(), values, 0, values.length);
+      for (int i = 0; i < values.length; i++) {
+        values[i] = counted.enough[i] > 0 ? values[i] : MUTED_BIAS;
+      }
+      model.write(bias.offset(), values, 0, values.length);
+      return checksum + FloatFile.checksum(bias.offset(), values, 0, values.length);
+    }
   }
 
   private static long copy(Optional<Path> from, Path to, long values) throws IOException {

@@ -64,7 +64,11 @@ public enum Disclosure {
   NOISY_GRADIENTS(
       "A joint step sends the sum of a secret sample's clipped gradients with noise, and the number of records. It does not send the size of the sample."),
   CLASS_COUNTS(
-      "With privacy.least-cell, the persons of each class, label or tag leave in a masked sum before any training.");
+      "With privacy.least-cell, the persons of each class, label or tag leave in a masked sum before any training."),
+  REQUIREMENT(
+      "A site tells what it requires, whether it still reads its data, and whether a job is a near repeat."),
+  MAIN_SCORE(
+      "A site that requires secure aggregation tells only its loss and one main score, over at least 10 records. With privacy.least-cell, its other scores leave in one masked sum.");
 
   private final String text;
 
@@ -113,7 +117,9 @@ public enum Disclosure {
 
   /** Returns what may leave outside of a job's rounds. */
   public static List<Disclosure> outsideRounds(boolean noisy) {
-    return ofAnyRelease(noisy).stream().filter(each -> each != PROSE).toList();
+    return Stream.concat(ofAnyRelease(noisy).stream(), Stream.of(REQUIREMENT))
+        .filter(each -> each != PROSE)
+        .toList();
   }
 
   private static List<Disclosure> ofAnyRelease(boolean noisy) {
@@ -145,10 +151,15 @@ public enum Disclosure {
             uploads,
             Trait.POOLED_CELLS.holdsFor(job)
                 ? List.of(POOLED_COUNTS)
-                : job.method().isAnalysis() ? List.<Disclosure>of() : ofValidation(noisy, true),
+                : job.method().isAnalysis()
+                    ? List.<Disclosure>of()
+                    : ofValidation(noisy, ClosingTotal.of(job).isEmpty()),
             ofAnyRelease(noisy),
             Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
-            ofData(job))
+            ofData(job),
+            job.masksUpdates() && job.privacy().leastCell() != null
+                ? List.of(MAIN_SCORE)
+                : List.<Disclosure>of())
         .flatMap(List::stream)
         .filter(each -> each != COMMON_VALUES || SiteValues.mayEnter(job))
         .toList();

@@ -2,6 +2,7 @@ package io.tributary.common.analysis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.TableOne;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -143,17 +144,20 @@ class PooledCellsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "{name: a, values: [u, v, w]}"})
-  void aCrudeOddsRatioWarnsOfASmallCellBehindIt(String covariate) throws IOException {
-    AnalysisPlan plan =
-        SummedRows.plan(
-            "method: logistic, outcome: y, cells: pooled, covariates: [" + covariate + "]", 3);
+  void aCrudeOddsRatioIsWithheldIfASmallCellIsBehindIt(String covariate) throws IOException {
+    String keys = "method: logistic, outcome: y, cells: pooled, covariates: [" + covariate + "]";
     for (int events : new int[] {9, 10, 30, 31}) {
       List<double[]> rows =
           IntStream.range(0, 200)
               .mapToObj(i -> new double[] {i < 40 ? 2 : 1, i < events || i > 150 ? 1 : 0, i % 3})
               .toList();
-      assertThat(SummedRows.findings(plan, rows).warnings().toString().contains("count below 10"))
-          .isEqualTo(events == 9 || events == 31);
+      AnalysisState state = SummedRows.run(SummedRows.plan(keys, 3), rows);
+      boolean small = events == 9 || events == 31;
+      assertThat(state.result().isEmpty()).isEqualTo(small);
+      assertThat(String.valueOf(state.header().failure()).contains("count below 10"))
+          .isEqualTo(small);
+      assertThat(SummedRows.run(SummedRows.plan(keys + ", least-cell: 9", 3), rows).result())
+          .isPresent();
     }
   }
 }

@@ -59,9 +59,9 @@ class DisclosureTest {
         .containsExactly(
             "id usable_rows missing_columns unknown_values other_units reason obstacle rough_examples unseen_values filled_values merged_columns lacking least_cell common_values conversations dropping_columns",
             "job_digest verdict reason labels mixes_seeds",
-            "datasets remarks limits",
+            "datasets remarks limits reading",
             "datasets",
-            "name max_rounds max_bytes jobs models unsolved_methods",
+            "name max_rounds max_bytes jobs models unsolved_methods requires",
             "cut_percent left_out_percent max_tokens long_in_bytes_percent thinks withheld tools");
   }
 }

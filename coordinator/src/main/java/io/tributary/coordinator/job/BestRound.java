@@ -64,7 +64,9 @@ public final class BestRound {
         convergence.add(
             record.round(),
             record.heldOut().loss(),
-            scored == null ? 0 : loss(record, scored) - loss(scored, record));
+            scored == null || !areComparable(record, scored)
+                ? 0
+                : loss(record, scored) - loss(scored, record));
         scored = record;
       }
       boolean trained =
@@ -139,6 +141,10 @@ public final class BestRound {
   /** A round that leaves the best model as it is has not fallen behind. */
   private boolean keepsSolvedHead(RoundRecord record) {
     return Trait.SINGLE_PASS.holdsFor(job) && record.modelDigest().equals(best.modelDigest());
+  }
+
+  private static boolean areComparable(RoundRecord one, RoundRecord other) {
+    return one.heldOut().coversSameAs(other.heldOut()) || SiteBySite.of(one, other).isPresent();
   }
 
   private double loss(RoundRecord of, RoundRecord beside) {
@@ -298,6 +304,7 @@ public final class BestRound {
   }
 
   private String earlierBest() {
+    boolean same = latest.heldOut().loss() != null && latest.heldOut().coversSameAs(best.heldOut());
     String losses =
         String.format(
                 Locale.ROOT,
@@ -306,18 +313,14 @@ public final class BestRound {
                     : "Round %d had the best validation loss, %.4f",
                 best.round(),
                 best.heldOut().loss())
-            + (latest.heldOut().loss() == null
+            + (!same
                 ? ""
                 : String.format(
                     Locale.ROOT, "; round %d had %.4f", latest.round(), latest.heldOut().loss()));
     boolean looksWorse =
-        !BalancedRounds.wereIn(job)
-            && latest.heldOut().loss() != null
-            && latest.heldOut().loss() < best.heldOut().loss();
+        !BalancedRounds.wereIn(job) && same && latest.heldOut().loss() < best.heldOut().loss();
     return losses
-        + (looksWorse
-            ? " (rounds are compared on the same sites, and within the job's bounds)"
-            : "")
+        + (looksWorse ? " (rounds are compared within the job's bounds)" : "")
         + (job.keep() == JobSpec.Keep.BEST
             ? ". The job kept the best model."
             : job.local() != null && job.local().classWeights() != null

@@ -47,11 +47,6 @@ public abstract class ForwardingLedger implements Ledger {
   }
 
   @Override
-  public void replaceRun(String runId, String reason, JobRow successor) {
-    rows.replaceRun(runId, reason, successor);
-  }
-
-  @Override
   public void replaceJob(String runId, JobSpec spec) {
     rows.replaceJob(runId, spec);
   }

@@ -65,19 +65,7 @@ public record JobRow(
     return new JobRow(runId, name, other, state, reason, pseudonymKey, submittedAt);
   }
 
-  /** The same after another run has taken its name. */
-  JobRow replaced() {
-    return new JobRow(
-        runId,
-        name + "-" + runId.substring(name.length() + 1),
-        spec,
-        jobJson,
-        state,
-        reason,
-        pseudonymKey,
-        submittedAt);
-  }
-
+  /** Whether an earlier release has given its name to another run. */
   public boolean isReplaced() {
     return !name.equals(spec.name());
   }

@@ -140,16 +140,6 @@ final class JobTable {
         job.number());
   }
 
-  void giveUpName(Stored job) {
-    known.remove(job.row().runId());
-    JobRow replaced = job.row().replaced();
-    statements.update(
-        "UPDATE runs SET name = ?, checksum = ? WHERE number = ?",
-        replaced.name(),
-        Statements.checksum(columns(replaced)),
-        job.number());
-  }
-
   /** No job is in the state "", which stands for those that are not asked for. */
   private static Object[] inStates(Set<JobState> states, int more) {
     Object[] values = new Object[JobState.values().length + more];

@@ -51,12 +51,6 @@ public interface Ledger extends AutoCloseable {
   /** Replaces the settings of a job that has no model yet, and so no log that names them. */
   void replaceJob(String runId, JobSpec spec);
 
-  /**
-   * Stops a job, and adds a QUEUED one of the same name. The stopped one keeps its log, which sites
-   * hold too, under the name of {@link JobRow#replaced}.
-   */
-  void replaceRun(String runId, String reason, JobRow successor);
-
   /** Keeps who has submitted a job. */
   void keepSubmitter(String runId, String name);
 

@@ -277,19 +277,6 @@ public final class SqliteLedger implements Ledger {
   }
 
   @Override
-  public void replaceRun(String runId, String reason, JobRow successor) {
-    OrderRules.requireQueued(successor);
-    writeTo(
-        runId,
-        job -> {
-          OrderRules.requireNewRunId(found(successor.runId()), successor);
-          jobs.giveUpName(jobs.find(runId).orElseThrow());
-          move(runId, job, JobState.STOPPED, reason);
-          jobs.insert(successor);
-        });
-  }
-
-  @Override
   public void setJobState(String runId, JobState state, String reason) {
     writeTo(runId, job -> move(runId, job, state, reason));
   }

@@ -13,6 +13,7 @@ import io.tributary.coordinator.results.RunResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,7 @@ final class ResultTab {
     if (after.isEmpty()) {
       return Optional.empty();
     }
-    Optional<Round> first = result.before().filter(round -> !kept.equals(Optional.of(round)));
+    Optional<Round> first = result.initial().filter(round -> !kept.equals(Optional.of(round)));
     Map<String, Scored> before = first.map(Round::bySite).orElse(Map.of());
     Measure main = result.main();
     List<Measure> others =
@@ -103,7 +104,7 @@ final class ResultTab {
     rows.add(
         row(
             "all sites",
-            first.map(Round::all).orElse(Scored.NOTHING),
+            first.flatMap(_ -> result.before()).map(Round::all).orElse(Scored.NOTHING),
             result.after(),
             main,
             others));
@@ -121,6 +122,7 @@ final class ResultTab {
                 after.examples(),
                 before
                     .get(main)
+                    .filter(_ -> Objects.equals(before.examples(), after.examples()))
                     .map(value -> new Sheet.Figure(value.value(), value.brief()))
                     .orElse(null),
                 figure(after, main)));

@@ -7,6 +7,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.program.JointSteps;
@@ -98,13 +99,15 @@ public final class Planner {
 
   /** Whether sites that are not here could change any of a job's keys. */
   private static boolean mayChange(Submission job, Facts facts) {
+    RoundRules rules = job.job().round();
+    int expected = Math.clamp(facts.sites().size(), rules.quorum(), rules.cohort());
     return Trait.EXACT_TABLE_MODEL.holdsFor(job.job())
         || job.takesAllSites()
         || job.hasOpenRounds()
         || job.hasOpenSteps()
         || job.hasOpenRate()
         || (job.takesValues() && SiteValues.hasOpenCategory(job.job()))
-        || (facts.seen() < job.job().round().cohort() && mayMask(job));
+        || (facts.seen() < expected && mayMask(job));
   }
 
   /** Returns the job that would run if all connected sites accepted it. */
@@ -315,7 +318,9 @@ public final class Planner {
     List<String> withoutSums =
         facts.sites().stream()
             .filter(site -> overLimit.contains(site.name()))
-            .filter(site -> new KnownLimits(site).givesNoExactSums(wanted))
+            // A site of 0.5.0 tells its limits only once it has read its tables.
+            .filter(
+                site -> site.limits().isEmpty() || new KnownLimits(site).givesNoExactSums(wanted))
             .map(Facts.Site::name)
             .collect(Collectors.toCollection(ArrayList::new));
     // Training in place of solving costs more than a few small sites add.

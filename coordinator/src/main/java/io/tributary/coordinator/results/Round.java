@@ -161,6 +161,15 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
     return none == null ? List.of() : new JobClasses(job).named(none);
   }
 
+  /** Whether some site has given only its main score. */
+  public boolean hasMainScores() {
+    return isEvaluated() && record.heldOut().hasMainScores();
+  }
+
+  boolean coversSameAs(Round other) {
+    return record.heldOut().coversSameAs(other.record.heldOut());
+  }
+
   /** Returns who gave a loss, and on how many examples. Only equal sets give comparable scores. */
   List<Map.Entry<String, Long>> scorers() {
     return reports().stream()

@@ -73,10 +73,15 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
   }
 
   /** Returns the round of the model before training, unless that is the job's only one. */
-  public Optional<Round> before() {
+  public Optional<Round> initial() {
     return rounds.stream()
         .findFirst()
         .filter(first -> first.isInitial() && first.isEvaluated() && job.rounds() > 0);
+  }
+
+  /** The same, unless other sites or records have scored it than the job's model. */
+  public Optional<Round> before() {
+    return initial().filter(first -> kept.map(first::coversSameAs).orElse(true));
   }
 
   /** Returns the scores of the job's model at all sites. */

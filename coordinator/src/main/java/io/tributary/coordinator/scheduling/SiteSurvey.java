@@ -78,7 +78,8 @@ final class SiteSurvey {
     CompletableFuture<Void> told = new CompletableFuture<>();
     if (membership.isDeployed() && untold.putIfAbsent(site, told) == null) {
       Runnable cancel =
-          timer.schedule(timer.nowMillis() + ANSWER_MILLIS, () -> stopExpecting(site));
+          timer.schedule(
+              timer.nowMillis() + ANSWER_MILLIS, () -> told(site, Catalogue.getDefaultInstance()));
       var unused = told.thenRun(cancel);
     }
   }

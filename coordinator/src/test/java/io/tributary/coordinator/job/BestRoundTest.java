@@ -64,6 +64,13 @@ class BestRoundTest {
   }
 
   @Test
+  void theLossOfOtherSitesDoesNotStandBesideTheBest() {
+    assertThat(new BestRound(JOB, List.of(round(1, 1, 8), round(2, 1.5))).remark(true))
+        .contains("4.5000")
+        .doesNotContain("1.5000");
+  }
+
+  @Test
   void randomFirstWeightsAreNeverTheBest() {
     assertThat(
             new BestRound(JOB, List.of(round(0, 1), round(1, 2), round(2, 3)))

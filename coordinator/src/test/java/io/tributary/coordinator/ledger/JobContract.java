@@ -70,32 +70,6 @@ abstract class JobContract extends LedgerContract {
   }
 
   @Test
-  void aReplacedRunKeepsItsLogUnderAnotherName() {
-    Rows.begin(ledger);
-    JobRow words = run("words");
-    JobRow successor =
-        new JobRow(
-            "words.ffffffff",
-            "words",
-            words.spec(),
-            JobState.QUEUED,
-            "",
-            words.pseudonymKey(),
-            words.submittedAt());
-    breaks(() -> ledger.replaceRun(RUN, "replaced", words));
-
-    ledger.replaceRun(RUN, "replaced", successor);
-    restart();
-
-    assertThat(ledger.jobNamed("words")).contains(successor);
-    assertThat(ledger.jobNamed("words-0a1b2c3d").orElseThrow())
-        .returns(RUN, JobRow::runId)
-        .returns(JobState.STOPPED, JobRow::state)
-        .returns(words.jobDigest(), JobRow::jobDigest);
-    assertThat(ledger.log(RUN, 0, 9)).hasSize(1);
-  }
-
-  @Test
   void addsOnlyQueuedRunsOfAnIdOfTheirOwn() {
     breaks(() -> ledger.addJob(run("words").in(JobState.RUNNING, "")));
     ledger.addJob(run("words"));

@@ -109,6 +109,36 @@ class RunResultTest {
   }
 
   @Test
+  void thereIsNoBeforeUnlessTheSameSitesAndRecordsHaveScoredBoth() {
+    RoundRecord first = evaluated(0, report("north", 1, 10), report("west", 2, 10));
+    assertThat(
+            result(PLAIN, first, evaluated(1, report("north", 1, 10), report("west", 1, 10)))
+                .before())
+        .isPresent();
+    assertThat(result(PLAIN, first, evaluated(1, report("north", 1, 10), AWAY)).before()).isEmpty();
+    assertThat(
+            result(PLAIN, first, evaluated(1, report("north", 1, 10), report("south", 1, 10)))
+                .before())
+        .isEmpty();
+    assertThat(
+            result(PLAIN, first, evaluated(1, report("north", 1, 10), report("west", 1, 12)))
+                .before())
+        .isEmpty();
+  }
+
+  @Test
+  void mainScoresAddUpOnlyIfEverySiteGivesTheSameOne() {
+    SiteLoss north = Kinds.with(report("north", 1, 10), "main-score", Map.of("accuracy", 0.5));
+    SiteLoss south = Kinds.with(report("south", 1, 30), "main-score", Map.of("accuracy", 0.9));
+    assertThat(result(PLAIN, evaluated(1, north, south)).after().value(Measure.ACCURACY))
+        .isEqualTo(0.8);
+    RunResult mixed =
+        result(PLAIN, evaluated(1, north, Kinds.with(south, "main-score", Map.of("auc", 0.7))));
+    assertThat(mixed.after().metrics()).containsOnlyKeys("loss");
+    assertThat(mixed.kept().orElseThrow().bySite().get("south").value(Measure.AUC)).isEqualTo(0.7);
+  }
+
+  @Test
   void aJobWithoutAnEvaluationHasNoScores() {
     RunResult result = result(PLAIN, unevaluated(1));
     assertThat(result.kept()).isEmpty();

@@ -29,6 +29,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.WireConnection;
 import io.tributary.common.wire.WireLimits;
 import io.tributary.common.wire.WireListener;
+import io.tributary.common.wire.v1.Catalogue;
 import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Obstacle;
@@ -126,6 +127,9 @@ class LostSitesTest {
       heard.add(message);
       if (!message.getJobNews().getJobJson().isEmpty()) {
         answer(message.getJobNews().getRunId());
+      } else if (message.hasCatalogueRequest()) {
+        listener.control(
+            connection, Envelope.newBuilder().setCatalogue(Catalogue.getDefaultInstance()).build());
       } else if (message.hasCheckRequest()) {
         JobSpec job = JobSpec.fromJson(message.getCheckRequest().getJobJson().toByteArray());
         String why =

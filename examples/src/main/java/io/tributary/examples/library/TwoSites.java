@@ -68,8 +68,7 @@ public final class TwoSites {
       String name, CertificateAuthority authority, int port, Path home, List<Double> x) {
     authority.issueSite(new SiteName(name), false);
     Path certificates = authority.siteDirectory(new SiteName(name));
-    SiteConfig config =
-        SiteConfig.local(port, certificates, home.resolve(name), Requirement.NOTHING);
+    var config = SiteConfig.local(port, certificates, home.resolve(name), Requirement.NOTHING);
     return ClientAgent.open(config, AgentOptions.with(unused -> new LineTrainer(x)));
   }
 

@@ -73,16 +73,6 @@ public final class MemoryLedger implements Ledger {
   }
 
   @Override
-  public synchronized void replaceRun(String runId, String reason, JobRow successor) {
-    OrderRules.requireQueued(successor);
-    OrderRules.requireNewRunId(job(successor.runId()), successor);
-    MemoryJob job = live(runId);
-    job.row = job.row.replaced();
-    job.move(JobState.STOPPED, reason);
-    jobs.put(successor.runId(), new MemoryJob(successor));
-  }
-
-  @Override
   public synchronized void replaceJob(String runId, JobSpec spec) {
     MemoryJob job = live(runId);
     OrderRules.requireNoModel(job.head());

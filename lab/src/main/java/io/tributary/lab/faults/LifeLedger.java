@@ -99,11 +99,6 @@ final class LifeLedger implements Ledger {
   }
 
   @Override
-  public void replaceRun(String runId, String reason, JobRow successor) {
-    change("replaceRun", () -> rows.replaceRun(runId, reason, successor));
-  }
-
-  @Override
   public void replaceJob(String runId, JobSpec spec) {
     change("replaceJob", () -> rows.replaceJob(runId, spec));
   }

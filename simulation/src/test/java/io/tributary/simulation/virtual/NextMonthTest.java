@@ -204,14 +204,9 @@ class NextMonthTest extends Consortium {
 
   @Test
   @Tag("heavy")
-  void aMaskedRepeatNeverReachesTheStewardButAnotherSeedContinuesTheModel() throws IOException {
+  void aMaskedJobContinuesTheModelWithTheSameSeed() throws IOException {
     firstMonth("privacy: {masked: true}");
-    begin("again", "from: tiny", "x, y, z", "privacy: {masked: true}");
-    until(() -> row().isStranded());
-    assertThat(row().reason()).contains("state another seed");
-    assertThat(approvals().list()).extracting(Approvals.Entry::name).containsExactly("job");
-
-    begin("next", CONTINUED, "x, y, z", "privacy: {masked: true}, seed: 7");
+    begin("next", CONTINUED, "x, y, z", "privacy: {masked: true}");
     decide("next", true);
     completes("next");
   }

@@ -9,6 +9,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.algorithm.FoldInput;
 import io.tributary.common.algorithm.UpdateSource;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.program.PooledTableProgram;
 import io.tributary.common.program.Stage;
 import io.tributary.common.wire.Digest;
@@ -98,7 +99,10 @@ class OpenedTotalsTest extends Consortium {
   @Override
   SitePolicy policyOf(String site) {
     return SitePolicy.builder()
-        .refuseSimilarRows(strict || (onlyDIsStrict && site.equals("d")))
+        .require(
+            strict || (onlyDIsStrict && site.equals("d"))
+                ? Requirement.SECURE_AGGREGATION
+                : Requirement.NOTHING)
         .build();
   }
 
@@ -215,7 +219,7 @@ class OpenedTotalsTest extends Consortium {
 
   @ParameterizedTest
   @EnumSource
-  void noTwoTotalsDifferByAFewPatientsIfTheSitesRefuseSimilarRows(Neighbour neighbour)
+  void noTwoTotalsDifferByAFewPatientsIfTheSitesRequireMasks(Neighbour neighbour)
       throws IOException {
     strict = true;
     assertThat(smallDifferencesWith(neighbour)).isEmpty();
@@ -223,17 +227,16 @@ class OpenedTotalsTest extends Consortium {
 
   @ParameterizedTest
   @EnumSource
-  void otherwiseAPatientsRowShowsAndASiteWarns(Neighbour neighbour) throws IOException {
+  void otherwiseAPatientsRowShows(Neighbour neighbour) throws IOException {
     Patient gone = patients.get(neighbour.name().startsWith("ONE") ? "a" : "d").get(0);
 
     assertThat(smallDifferencesWith(neighbour))
         .map(apart -> List.of(Math.round(50 * (apart[0] + 1)), Math.round(100 * (apart[1] + 1))))
         .contains(List.of((long) gone.age, (long) gone.creatinine));
-    assertThat(logged()).contains("is taken, since policy.refuse-similar-rows is not set");
   }
 
   @Test
-  void aLostSiteThatRefusesSimilarRowsIsAwaitedAndThenCounts() {
+  void aLostSiteThatRequiresMasksIsAwaitedAndThenCounts() {
     onlyDIsStrict = true;
     submit("job", "a, b, c, d");
     until(() -> ledger.models(row().runId()).size() > 6);
@@ -260,9 +263,11 @@ class OpenedTotalsTest extends Consortium {
 
   private List<Total> totalsOfAFirstJob(String name) throws IOException {
     for (String site : patients.keySet()) {
-      Path used = directory.resolve(site).resolve("used-rows");
-      if (Files.exists(used)) {
-        Files.move(used, used.resolveSibling("before-" + name));
+      for (String memory : List.of("used-rows", "totals")) {
+        Path used = directory.resolve(site).resolve(memory);
+        if (Files.exists(used)) {
+          Files.move(used, used.resolveSibling(memory + "-before-" + name));
+        }
       }
     }
     submit(name, "a, b, c, d");

@@ -6,9 +6,11 @@ import io.tributary.client.data.DataSource;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.model.ModelTrainer;
+import io.tributary.common.head.LastLayer;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.Stage;
+import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.ScratchDirectory;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.TaskOffer;
@@ -129,6 +131,22 @@ class SmallClassesJobTest extends VirtualFederation {
         .extracting(RoundRecord::round)
         .containsExactly(0, 1, 2);
     assertThat(new JobClasses(row().spec()).named(last().untrainedClasses())).containsExactly("z");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {TRAINED_HEAD, TRAINED_TABLE})
+  void aNewHeadThatIsTrainedBeginsWithoutTheSmallClass(String keys) throws IOException {
+    JobSpec job = job("job", keys, 12);
+    assertThat(play(job, 3)).startsWith("COMPLETED");
+    float[] bias = new float[3];
+    try (FloatFile model =
+        FloatFile.open(
+            CoordinatorHome.job(directory, "job")
+                .modelDirectory()
+                .weightsFile(last().modelDigest()))) {
+      model.read(LastLayer.outputBias(job.modelConfig()).orElseThrow().offset(), bias, 0, 3);
+    }
+    assertThat(bias[2]).isLessThan(Math.min(bias[0], bias[1]) - 5);
   }
 
   @Test

@@ -109,6 +109,7 @@ class SmallSitesJobTest extends Consortium {
 
   @Test
   void allSitesTakePartWithHiddenCellsAndCanRepeatAndContinue() {
+    cases.put("d", 1); // without any case, it has no small cell to hide
     run("job", "", 4);
     assertThat(trainedBy("job")).containsExactly("a", "b", "c", "d");
     assertThat(risk("job", 1)).isGreaterThan(10 * risk("job", 0));
@@ -213,12 +214,12 @@ class SmallSitesJobTest extends Consortium {
   @ValueSource(booleans = {true, false})
   void largeSitesHaveTheirOwnScoresBesideThreeSmallOnesUnlessTheirPolicyWantsMasks(
       boolean wantsMasks) {
-    cases.putAll(Map.of("a", 50, "d", 40, "e", 0));
+    cases.putAll(Map.of("a", 50, "d", 40));
     policyOfD =
         SitePolicy.builder().require(wantsMasks ? Requirement.SECURE_AGGREGATION : null).build();
     run("job", "", 5);
 
-    assertThat(scoredAlone()).isEqualTo(wantsMasks ? List.of("a") : List.of("a", "d"));
+    assertThat(scoredAlone()).isEqualTo(wantsMasks ? List.of() : List.of("a", "d"));
     assertThat(said)
         .filteredOn(message -> message.getEvaluationReport().getAnswerCountsCount() > 0)
         .hasSameSizeAs(scoredAlone());

@@ -88,11 +88,10 @@ class SolvedHeadJobTest extends VirtualFederation {
   @Override
   LocalTrainer trainer(String site) {
     return new ModelTrainer(
-            engine,
-            site.equals("c")
-                ? UnequalReviews.data(directory, site, labelsOfC)
-                : UnequalReviews.data(directory, site))
-        .acceptingOneClass(true);
+        engine,
+        site.equals("c")
+            ? UnequalReviews.data(directory, site, labelsOfC)
+            : UnequalReviews.data(directory, site));
   }
 
   private JobSpec job(String tuning, boolean masked) throws IOException {

@@ -114,12 +114,6 @@ public final class ImageCheck {
     if (!dark.isEmpty()) {
       LOG.warn("{} of the images are like {}: {}", dark.size(), dark.first(), NEARLY_BLACK);
     }
-    warnOfFrames(
-        images.stream()
-            .filter(image -> image.frame() == 2 && image.held() == null)
-            .map(StoredImage::file)
-            .toList(),
-        source);
     return images;
   }
 
@@ -132,16 +126,6 @@ public final class ImageCheck {
                   ? ""
                   : "\n  the files after it were not looked at"),
           null);
-    }
-  }
-
-  /** Warns of these files with several frames, unless the site names its patients. */
-  public static void warnOfFrames(List<Path> files, DataSource source) {
-    if (!files.isEmpty() && source.person() == null) {
-      LOG.warn(
-          "DICOM files with several frames: {}, such as {}. Each frame is a record of its own for DP-SGD, and for the validation split of a network from scratch. A table with data.person keeps a patient's frames together",
-          files.size(),
-          files.get(0));
     }
   }
 

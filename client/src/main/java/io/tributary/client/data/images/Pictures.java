@@ -30,7 +30,6 @@ public final class Pictures {
    */
   public static void read(DataSource source, DataLimits limits, Sink sink) {
     List<String> broken = new ArrayList<>();
-    List<Path> multiFrame = new ArrayList<>();
     for (ImageListing.Listed listed : ImageListing.of(source, limits, null)) {
       Path file = listed.file();
       try {
@@ -43,12 +42,8 @@ public final class Pictures {
         } else {
           Images.read(
               file,
-              (pixels, frame) -> {
-                if (frame == 2) {
-                  multiFrame.add(file);
-                }
-                sink.picture(file, frame, listed.label(), Picture.of(pixels, source.resize()));
-              });
+              (pixels, frame) ->
+                  sink.picture(file, frame, listed.label(), Picture.of(pixels, source.resize())));
         }
       } catch (UserErrorException | UncheckedIOException e) {
         throw e;
@@ -60,7 +55,6 @@ public final class Pictures {
       }
     }
     ImageCheck.requireNone(broken);
-    ImageCheck.warnOfFrames(multiFrame, source);
   }
 
   /** Decodes the frames of an image file's content, and resizes them. */

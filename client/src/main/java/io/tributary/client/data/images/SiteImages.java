@@ -147,7 +147,7 @@ public final class SiteImages {
           new Records(
               images.stream().mapToLong(this::recordName).toArray(),
               hasPersons,
-              images.stream().anyMatch(image -> image.patientId() != 0));
+              images.stream().anyMatch(StoredImage::tellsPatient));
     }
     return records;
   }

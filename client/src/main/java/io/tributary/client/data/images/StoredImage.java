@@ -58,6 +58,11 @@ public record StoredImage(
     return ByteBuffer.wrap(Sha256.begin().digest(bytes)).getLong();
   }
 
+  /** Whether its file says whose it is: by an ID, or by holding it as a further frame. */
+  boolean tellsPatient() {
+    return patientId != 0 || (held == null && frame > 1);
+  }
+
   /** Equal for the same frame of equal files. */
   public long identity() {
     return held != null ? content : content + frame;

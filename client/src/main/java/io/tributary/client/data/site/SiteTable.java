@@ -11,7 +11,6 @@ import io.tributary.client.data.tables.TableReading;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.program.Trait;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.usage.Require;
 import io.tributary.training.table.ScaledRows;
@@ -117,22 +116,17 @@ public final class SiteTable extends SiteData {
   /**
    * The table as a job sees it; kept for the job's next tasks.
    *
-   * @param oneClass whether rows of one class only may serve
    * @param findings is told what is wrong, when the table is read anew
    */
-  public synchronized TableExamples examples(
-      JobSpec job, boolean oneClass, Consumer<DataProblem> findings) {
-    boolean takesOneClass = oneClass || Trait.POOLED_CELLS.holdsFor(job); // masks hide the class
-    List<Object> key =
-        List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds(), takesOneClass);
+  public synchronized TableExamples examples(JobSpec job, Consumer<DataProblem> findings) {
+    List<Object> key = List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds());
     TableExamples known = examples.get(key);
     if (known == null) {
       if (examples.size() == MAX_KEPT_JOBS) {
         examples.clear();
       }
       known =
-          new TableExamples(
-              table, rows(), job, takesOneClass, heldOut == null ? heldOutPatients(job) : heldOut);
+          new TableExamples(table, rows(), job, heldOut == null ? heldOutPatients(job) : heldOut);
       examples.put(key, known);
       if (!job.name().equals(toldJob)) {
         toldJob = job.name();

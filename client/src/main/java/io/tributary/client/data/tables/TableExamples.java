@@ -12,7 +12,6 @@ import io.tributary.training.table.ScaledRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,23 +43,19 @@ public final class TableExamples {
   /**
    * Reads some rows of a table for a job.
    *
-   * @param oneClass whether rows of one class only may serve
    * @param dictated which rows are held out; null for a draw
    */
-  public TableExamples(
-      Table table, IntStream rows, JobSpec job, boolean oneClass, BitSet dictated) {
+  public TableExamples(Table table, IntStream rows, JobSpec job, BitSet dictated) {
     TableConfig stated = (TableConfig) job.modelConfig();
     reading = new TableReading(table, rows, stated);
     int[] usable = reading.usable();
     BitSet held = new BitSet();
-    DoubleSummaryStatistics labels = new DoubleSummaryStatistics();
     Map<Long, Integer> copies = new HashMap<>();
     float[] row = new float[stated.features().size() + 1];
     NavigableMap<Double, Integer> lowest = new TreeMap<>(); // draws, with their rows
     Map<Float, NavigableMap<Double, Integer>> strata = new HashMap<>(); // the same, of each class
     for (int i = 0; i < usable.length; i++) {
       reading.read(usable[i], row);
-      labels.accept(row[row.length - 1]);
       if (job.data().heldOutShare() == 0) {
         continue;
       }
@@ -121,12 +116,6 @@ public final class TableExamples {
               .formatted(LEAST_ROWS);
     } else if (byPerson && training.length == 0 && job.rounds() > 0) {
       objection = HeldOutSplit.ONE_PERSON;
-    } else if (!oneClass
-        && stated.label().classes() != null
-        && labels.getMin() == labels.getMax()) {
-      objection =
-          "all rows of this site have one class only: is the label's column the right one? If so,"
-              + " the site may state policy.one-class: true, and the coordinator learns that class";
     } else {
       objection = null;
     }

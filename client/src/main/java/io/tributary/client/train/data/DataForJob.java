@@ -46,7 +46,7 @@ public record DataForJob(
     }
     int contextLength = 0;
     try {
-      Dataset dataset = Datasets.atSite(job, data, true);
+      Dataset dataset = Datasets.atSite(job, data);
       contextLength = dataset.contextLength();
       fit = dataset.fit();
       LocalPlan plan = dataset.split().plan(job);

@@ -18,14 +18,10 @@ public final class Datasets {
 
   /** Takes data that was read for this job, as in a simulation or a test. */
   public static Dataset of(JobSpec job, SiteData data) {
-    return of(job, data, true);
-  }
-
-  private static Dataset of(JobSpec job, SiteData data, boolean oneClass) {
     if (!(job.modelConfig() instanceof TextModelConfig)) {
       return job.data().image() == null
-          ? new RowData(job, (SiteTable) data, oneClass)
-          : new PixelData(job, (SiteTable) data, oneClass);
+          ? new RowData(job, (SiteTable) data)
+          : new PixelData(job, (SiteTable) data);
     } else if (job.finetunesOnImages()) {
       return new ImageData(job, data);
     }
@@ -41,10 +37,9 @@ public final class Datasets {
   /**
    * Takes a site's own data, which may be of any kind.
    *
-   * @param oneClass whether a table of one class only may serve
    * @throws TaskRefusedException if the job reads another kind
    */
-  public static Dataset atSite(JobSpec job, SiteData data, boolean oneClass) {
+  public static Dataset atSite(JobSpec job, SiteData data) {
     if (job.modelConfig() instanceof TableConfig model) {
       if (model.convolves()) {
         requireEngine();
@@ -67,16 +62,14 @@ public final class Datasets {
         requireTable(job, data);
       }
     }
-    return of(job, data, oneClass);
+    return of(job, data);
   }
 
   /** Takes a site's table for a report, which says what a model of rows misses in any table. */
-  public static Optional<Dataset> toReview(JobSpec job, SiteTable table, boolean oneClass) {
+  public static Optional<Dataset> toReview(JobSpec job, SiteTable table) {
     try {
       return Optional.of(
-          job.modelConfig() instanceof TableConfig
-              ? of(job, table, oneClass)
-              : atSite(job, table, oneClass));
+          job.modelConfig() instanceof TableConfig ? of(job, table) : atSite(job, table));
     } catch (TaskRefusedException toldByTheAdmission) {
       return Optional.empty();
     }

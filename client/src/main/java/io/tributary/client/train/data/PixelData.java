@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 
 /** The images of a network from scratch, which reads each as one row of pixels. */
 final class PixelData extends RowData {
-  PixelData(JobSpec job, SiteTable data, boolean oneClass) {
-    super(job, data, oneClass);
+  PixelData(JobSpec job, SiteTable data) {
+    super(job, data);
   }
 
   @Override

@@ -20,7 +20,7 @@ public final class PooledRows {
   /** Takes which cells have enough persons at all sites together, as far as that is known. */
   public PooledRows(JobSpec job, SiteData data, List<Boolean> enough) {
     this.job = job;
-    this.split = (Split.OfRows) Datasets.atSite(job, data, true).split();
+    this.split = (Split.OfRows) Datasets.atSite(job, data).split();
     this.enough = enough;
   }
 

@@ -115,7 +115,7 @@ public final class Preparations {
   }
 
   private static Object prepare(JobSpec job, SiteData data) {
-    TextData texts = (TextData) Datasets.atSite(job, data, true);
+    TextData texts = (TextData) Datasets.atSite(job, data);
     WorkScope.worksOn(texts::digest);
     RecordExamples unusedButKept = texts.orRefuse(texts::byRecord);
     return job.protectsRecords()

@@ -40,13 +40,11 @@ public class RowData extends Dataset {
   private static final Logger LOG = LoggerFactory.getLogger(RowData.class);
 
   private final SiteTable site;
-  private final boolean oneClass;
   private int @Nullable [] rows; // listed when first needed, as training does without
 
-  RowData(JobSpec job, SiteTable site, boolean oneClass) {
+  RowData(JobSpec job, SiteTable site) {
     super(job, site);
     this.site = site;
-    this.oneClass = oneClass;
   }
 
   final TableConfig model() {
@@ -170,9 +168,7 @@ public class RowData extends Dataset {
   /** What is wrong with the rows goes to the site's log, once. */
   private TableExamples examples() {
     return site.examples(
-        job,
-        oneClass,
-        problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
+        job, problem -> LOG.warn("job={} {}", job.name(), OneLine.of(problem.toString())));
   }
 
   @Override
@@ -262,7 +258,7 @@ public class RowData extends Dataset {
 
   @Override
   public List<DataProblem> findings() {
-    TableExamples all = site.examples(job, oneClass, returnedBelow -> {});
+    TableExamples all = site.examples(job, returnedBelow -> {});
     List<DataProblem> problems = all.reading().problems();
     return job.data().classNames() == null
             || problems.stream().anyMatch(problem -> problem.severity() == Severity.REFUSED)
@@ -284,7 +280,7 @@ public class RowData extends Dataset {
 
   @Override
   public Review review() {
-    TableExamples all = site.examples(job, oneClass, returnedBelow -> {});
+    TableExamples all = site.examples(job, returnedBelow -> {});
     return new Review(
         findings(), all.reading().proposals(), all.training().count(), all.heldOut().count());
   }

@@ -92,7 +92,6 @@ public final class ModelTrainer implements LocalTrainer {
 
   private final LastAccuracy lastAccuracy = new LastAccuracy();
   private final Preparations preparations = new Preparations(); // guarded by this
-  private boolean oneClass = true;
   private int leastCell = CoarseRows.DEFAULT_LEAST_CELL;
 
   // Guarded by this: changed data that is not yet in use, and jobs that it cannot serve.
@@ -144,14 +143,6 @@ public final class ModelTrainer implements LocalTrainer {
   /** A trainer on the data of a watch, which it closes. It borrows this one's engine. */
   public ModelTrainer on(DataWatch watch) {
     return new ModelTrainer(engine, false, watch, List.of(watch.first()));
-  }
-
-  /**
-   * Says, before the first task, whether a table of one class only may serve; by default it may.
-   */
-  public ModelTrainer acceptingOneClass(boolean accepted) {
-    oneClass = accepted;
-    return this;
   }
 
   /** Says, before the first task, how many persons of a table an exact sum needs; by default 10. */
@@ -239,7 +230,7 @@ public final class ModelTrainer implements LocalTrainer {
     requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
     requireSound(newest.get(0));
-    SiteCheck table = Datasets.atSite(job, newest.get(0), oneClass).checkColumns().orElse(null);
+    SiteCheck table = Datasets.atSite(job, newest.get(0)).checkColumns().orElse(null);
     if (table != null && table.refusal() != null) {
       return table;
     }
@@ -262,7 +253,7 @@ public final class ModelTrainer implements LocalTrainer {
     noteBegun(job);
     SiteData site = (candidate == null ? data : candidate).get(0);
     preparations.require(job, site);
-    PrivateData records = Datasets.atSite(job, site, oneClass).privateData(engine);
+    PrivateData records = Datasets.atSite(job, site).privateData(engine);
     return new PrivateData(
         records.records(),
         records.missingColumns(),
@@ -379,8 +370,7 @@ public final class ModelTrainer implements LocalTrainer {
 
   private Split split(JobSpec job, List<SiteData> sites) {
     worksOn(job, sites);
-    return Split.pooled(
-        sites.stream().map(site -> Datasets.atSite(job, site, oneClass).split()).toList());
+    return Split.pooled(sites.stream().map(site -> Datasets.atSite(job, site).split()).toList());
   }
 
   /** The examples of a planned job on texts, for another engine. */
@@ -400,7 +390,7 @@ public final class ModelTrainer implements LocalTrainer {
   @Override
   public long[] personsByClass(JobSpec job) {
     worksOn(job, data);
-    long[] persons = SmallClasses.persons(Datasets.atSite(job, data.get(0), oneClass));
+    long[] persons = SmallClasses.persons(Datasets.atSite(job, data.get(0)));
     return job.method().solvesHead() ? withFingerprint(persons, job, split(job, data)) : persons;
   }
 
@@ -537,7 +527,7 @@ public final class ModelTrainer implements LocalTrainer {
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     List<SiteData> scored = data;
     if (watch != null && task.round() == 0 && task.job().model().base() != null) {
-      Datasets.atSite(task.job(), scored.get(0), oneClass)
+      Datasets.atSite(task.job(), scored.get(0))
           .vocabularyWarning()
           .ifPresent(warning -> LOG.warn("job={} {}", task.job().name(), warning));
     }

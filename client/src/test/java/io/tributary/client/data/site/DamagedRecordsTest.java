@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.agent.LogCapture;
 import io.tributary.client.agent.SiteTrainers;
-import io.tributary.client.config.SiteBudget;
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataSource;
@@ -20,6 +19,7 @@ import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Requirement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -222,7 +222,11 @@ class DamagedRecordsTest {
 
     try (LogCapture log = new LogCapture(DamagedRecords.class.getName());
         LocalTrainer trainer =
-            SiteTrainers.open(Kinds.with(site, "privacy", new SiteBudget(3.0, 1e-5, false)))) {
+            SiteTrainers.open(
+                Kinds.with(
+                    site,
+                    "policy",
+                    Kinds.with(site.policy(), "require", Requirement.DIFFERENTIAL_PRIVACY)))) {
       assertThat(trainer.records(job(PRIVACY)).records().count()).isEqualTo(41);
       assertThatThrownBy(() -> trainer.plan(job(""))).hasMessageContaining("cannot be read now");
       assertThatThrownBy(() -> trainer.check(job(""), plan -> {}))

@@ -44,7 +44,7 @@ class TableTest {
   }
 
   private static TableExamples examples(Table table, String job) {
-    return new SiteTable(table, null).examples(JobSpec.fromYaml(job), false, problem -> {});
+    return new SiteTable(table, null).examples(JobSpec.fromYaml(job), problem -> {});
   }
 
   private TableExamples examples(String content, String keys) throws IOException {
@@ -170,14 +170,13 @@ class TableTest {
   }
 
   @Test
-  void anotherUnitWarnsButOneRowOrOneClassRefuses() throws IOException {
+  void anotherUnitWarnsButOneRowRefusesAndOneClassServes() throws IOException {
     TableExamples grams = examples(HEAD + "70000,no,0\n80000,no,1\n".repeat(6), "");
     assertThat(grams.check().refusal()).isNull();
     assertThat(grams.check().otherUnits()).containsExactly("weight");
     assertThat(grams.reading().problems().toString()).contains("line 2", "another unit", "factor");
     assertThat(examples(HEAD + rows(0, 1), "").check().refusal()).contains("fewer than 10");
-    assertThat(examples(HEAD + rows(0, 1).repeat(20), "").check().refusal())
-        .contains("one class only");
+    assertThat(examples(HEAD + rows(0, 1).repeat(20), "").check().refusal()).isNull();
   }
 
   @Test

@@ -76,7 +76,7 @@ class CommonValuesTest {
   @Test
   void aRareClassIsLeftOutOfTrainingButNotOutOfAScore() throws IOException {
     SiteTable site = site(i -> i < 9 ? i + ",male,lost" : usual(i));
-    TableExamples examples = site.examples(LINEAR, false, problem -> {});
+    TableExamples examples = site.examples(LINEAR, problem -> {});
     TableColumns columns = site.columns(TREES.analysis());
     assertThat(examples.check()).isEqualTo(columns.check()).isEqualTo(new SiteCheck(91L, null));
     assertThat(columns.values().get(1)).hasSize(91);

@@ -1,29 +1,31 @@
 package io.tributary.common.analysis.regression;
 
+import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.Moments;
 import io.tributary.common.analysis.Verdict;
 import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.model.AnalysisRules;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** A logistic model of one category is its cross table with the outcome, in other numbers. */
 final class CrudeCells {
   private CrudeCells() {}
 
-  /** The warning that a reader can compute a small cell of that table. */
-  static Optional<String> warning(
-      AnalysisRules rules,
-      Census census,
-      List<Regression.Term> terms,
-      List<List<Double>> covariance) {
+  /** Why a converged fit is withheld, if a reader could compute a small cell of that table. */
+  static Optional<String> failure(AnalysisPlan plan, RegressionState state, List<String> sites) {
+    AnalysisRules rules = plan.rules();
     if (rules.method() != AnalysisRules.Method.LOGISTIC
         || rules.covariates().size() != 1
         || rules.showsSites()) {
       return Optional.empty();
     }
+    Regression fit = new Estimates(plan, state, sites).regression();
+    List<Regression.Term> terms = fit.terms();
+    List<List<Double>> covariance = fit.covariance();
     for (int term = 1; term < terms.size(); term++) {
-      for (double code : codes(rules.covariates().get(0), census)) {
+      for (double code : codes(rules.covariates().get(0), Objects.requireNonNull(state.census()))) {
         double logOdds = terms.get(0).estimate() + code * terms.get(term).estimate();
         double variance =
             covariance.get(0).get(0)
@@ -32,7 +34,7 @@ final class CrudeCells {
         if (Verdict.isSmall(
             Math.round((1 + StrictMath.exp(-Math.abs(logOdds))) / variance), rules.cellBound())) {
           return Optional.of(
-              "a reader can compute the table of %s by %s from this result, and it has a count below %s: merge levels, or check that such a count may be published"
+              "the result is withheld, because it would give away the table of %s by %s, which has a count below %s: merge levels, or lower analysis.least-cell if such a count may be published"
                   .formatted(
                       rules.outcome().name(), rules.covariates().get(0).name(), rules.cellBound()));
         }

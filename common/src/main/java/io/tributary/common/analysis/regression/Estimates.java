@@ -99,7 +99,6 @@ final class Estimates {
         IntStream.range(0, size)
             .mapToObj(i -> term(i, Math.sqrt(covariance.get(i).get(i)), width))
             .toList();
-    CrudeCells.warning(plan.rules(), census, terms, covariance).ifPresent(warnings::add);
     return new Regression(
         formula(),
         Kinds.with(census.rows(), "used-by-site", bySite),

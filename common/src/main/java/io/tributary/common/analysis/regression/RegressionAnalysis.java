@@ -162,11 +162,18 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
         round == 2 && !plan.masked()
             ? sites.stream().map(any -> SiteFacts.read(plan, sums)).toList()
             : state.sites();
-    Progress<Newton> step =
-        newton.next(here, method, census.rows().used(), predictors, round == MOST_ROUNDS);
-    return step instanceof Done<Newton> fit && testsHazards()
-        ? new Next<>(new RegressionState(census, fit.state(), facts, new HazardsTest(null)))
-        : step.map(next -> new RegressionState(census, next, facts, null));
+    Progress<RegressionState> step =
+        newton
+            .next(here, method, census.rows().used(), predictors, round == MOST_ROUNDS)
+            .map(next -> new RegressionState(census, next, facts, null));
+    if (!(step instanceof Done<RegressionState>(RegressionState fit))) {
+      return step;
+    }
+    return testsHazards()
+        ? new Next<>(new RegressionState(census, fit.newton(), facts, new HazardsTest(null)))
+        : CrudeCells.failure(plan, fit, sites)
+            .<Progress<RegressionState>>map(Failed::new)
+            .orElse(step);
   }
 
   private Progress<RegressionState> counted(SumReader sums) {
