@@ -275,10 +275,10 @@
             <!-- Only the language detector calls it. -->
             <ignoredUnusedDeclaredDependency>com.google.guava:guava</ignoredUnusedDeclaredDependency>
           </ignoredUnusedDeclaredDependencies>
-          <!-- Only the lying site of the end-to-end tests speaks the wire itself. Declared for tests,
+          <!-- Only the tests' lying site and wiretap speak the wire themselves. Declared for tests,
                these would lose their place in the distribution; they come with the other modules. -->
           <ignoredUsedUndeclaredDependencies>
-            <ignoredUsedUndeclaredDependency>io.netty:netty-buffer</ignoredUsedUndeclaredDependency>
+            <ignoredUsedUndeclaredDependency>io.netty:*</ignoredUsedUndeclaredDependency>
             <!-- A test listens to the log. -->
             <ignoredUsedUndeclaredDependency>ch.qos.logback:logback-core</ignoredUsedUndeclaredDependency>
             <!-- A test restores an exported network. -->
@@ -286,7 +286,7 @@
             <ignoredUsedUndeclaredDependency>org.nd4j:nd4j-api</ignoredUsedUndeclaredDependency>
           </ignoredUsedUndeclaredDependencies>
           <ignoredNonTestScopedDependencies>
-            <ignoredNonTestScopedDependency>io.netty:netty-buffer</ignoredNonTestScopedDependency>
+            <ignoredNonTestScopedDependency>io.netty:*</ignoredNonTestScopedDependency>
             <ignoredNonTestScopedDependency>org.deeplearning4j:deeplearning4j-nn</ignoredNonTestScopedDependency>
             <ignoredNonTestScopedDependency>org.nd4j:nd4j-api</ignoredNonTestScopedDependency>
           </ignoredNonTestScopedDependencies>

@@ -195,8 +195,10 @@ record UsedRows(
     }
     boolean manyChanged = distances.values().stream().anyMatch(distance -> distance >= leastCell);
     Optional<String> few =
-        distances.keySet().stream()
-            .filter(name -> parts.contains(name) && Verdict.isSmall(distances.get(name), leastCell))
+        distances.entrySet().stream()
+            .filter(each -> Verdict.isSmall(each.getValue(), leastCell))
+            .map(Map.Entry::getKey)
+            .filter(parts::contains)
             .filter(name -> !manyChanged || showsAmongMany(name, earlier))
             .min(
                 Comparator.comparing((String name) -> name.startsWith(WITH))
