@@ -7,7 +7,7 @@ import numpy as np
 import pydicom
 from PIL import Image, ImageOps
 from pydicom.dataset import Dataset, FileMetaDataset
-from pydicom.pixel_data_handlers.util import apply_color_lut, apply_modality_lut, apply_windowing, convert_color_space
+from pydicom.pixel_data_handlers.util import apply_color_lut, apply_modality_lut, apply_windowing
 
 out, random = Path(sys.argv[1]), np.random.default_rng(1)
 (out / "pictures").mkdir()
@@ -34,7 +34,7 @@ for name in "MR_small_RLE.dcm", "MR_small_bigendian.dcm", "image_dfl.dcm", "SC_r
 (out / "lossless.dcm").write_bytes((out / "SC_rgb_rle.dcm").read_bytes())
 for name in "SC_rgb_jpeg_dcmtk.dcm", "SC_ybr_full_422_uncompressed.dcm":
     (out / "pictures" / name).write_bytes((samples / name).read_bytes())
-    rgb = convert_color_space(pydicom.dcmread(samples / name).pixel_array, "YBR_FULL", "RGB")
+    rgb = pydicom.dcmread(samples / name).pixel_array  # which pydicom turns into RGB
     (rgb / 255).astype("<f4").tofile(out / name)
 
 for number, function in enumerate(["LINEAR", "LINEAR_EXACT", "SIGMOID"] * 2):

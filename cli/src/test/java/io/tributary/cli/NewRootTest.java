@@ -159,7 +159,7 @@ class NewRootTest extends ExampleFederation {
       connect(site);
     }
     assertThat(run(0, "client compare patients" + NORTH)).contains("this site alone");
-    assertThat(directory.resolve("north/used-rows")).isNotEmptyDirectory();
-    assertThat(directory.resolve("north/totals")).isNotEmptyDirectory();
+    assertThat(directory.resolve("north/home/used-rows")).isNotEmptyDirectory();
+    assertThat(directory.resolve("north/home/totals")).isNotEmptyDirectory();
   }
 }

@@ -149,6 +149,10 @@ abstract class AskedSite {
   /** Its answer also shows that the site has handled all earlier messages. */
   Catalogue catalogue() throws InterruptedException {
     peer.send(Envelope.newBuilder().setCatalogueRequest(CatalogueRequest.getDefaultInstance()));
-    return peer.expect(MessageCase.CATALOGUE).getCatalogue();
+    Catalogue told;
+    do {
+      told = peer.expect(MessageCase.CATALOGUE).getCatalogue();
+    } while (told.getReading());
+    return told;
   }
 }
