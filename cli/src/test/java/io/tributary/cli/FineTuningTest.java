@@ -251,10 +251,10 @@ class FineTuningTest extends ExampleFederation {
     change("south.yaml", "training:", "policy: {models: [tiny]}\ntraining:");
     start("north", "south");
 
-    assertThat(submit("first", FED).isCompleted()).isFalse();
-    assertThat(run(0, "job show first" + FED)).containsPattern("south.*policy.models");
+    assertThat(run(3, "job submit --job ~job.yaml" + FED)).containsPattern("south.*policy.models");
     assertThat(directory.resolve("north-home/bases")).doesNotExist();
-    run(0, "job clone first --name alone --wait --set round.cohort=1 --set round.quorum=1" + FED);
+    job("alone", 1, "");
+    assertThat(submit("alone", FED).isCompleted()).isTrue();
     assertThat(base.in(directory.resolve("north-home/bases"))).exists();
     assertThat(directory.resolve("south-home/bases")).doesNotExist();
   }
