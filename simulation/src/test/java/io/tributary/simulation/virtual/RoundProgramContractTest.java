@@ -12,6 +12,7 @@ import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.Json;
+import io.tributary.common.store.Sha256;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.v1.JobStage;
 import io.tributary.common.wire.v1.SignedStatement;
@@ -24,6 +25,8 @@ import io.tributary.coordinator.store.LogReplay;
 import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.coordinator.views.JobViews;
 import io.tributary.training.TrainingEngine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,6 +63,26 @@ class RoundProgramContractTest extends VirtualFederation {
   @Override
   LocalTrainer trainer(String site) {
     return new ScriptedTrainer(SITES.indexOf(site) + 1, directory.resolve(site), engine);
+  }
+
+  /** Fixes each site's split, since one in a hundred random secrets draws no validation record. */
+  @Override
+  void start(String site) {
+    Path privacy = directory.resolve(site).resolve("privacy");
+    if (!Files.exists(privacy)) {
+      super.start(site);
+      try {
+        byte[] drawn = Files.readAllBytes(privacy.resolve("split"));
+        byte[] fixed = new byte[drawn.length];
+        Files.write(privacy.resolve("split"), fixed);
+        Path head = privacy.resolve("head");
+        Files.writeString(
+            head, Files.readString(head).replace(Sha256.hex(drawn), Sha256.hex(fixed)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    super.start(site);
   }
 
   @AfterEach

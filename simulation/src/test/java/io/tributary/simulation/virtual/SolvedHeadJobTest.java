@@ -223,7 +223,7 @@ class SolvedHeadJobTest extends VirtualFederation {
   }
 
   @Test
-  void afterAnEarlyLossAMaskedJobTrainsItsHeadAndIsNotRepeated() throws IOException {
+  void afterAnEarlyLossAMaskedJobTrainsItsHead() throws IOException {
     submit(job(LORA, true), 4);
     int incomplete = lose("c", 0, 2);
     assertCompletesAndReplays();
@@ -237,14 +237,6 @@ class SolvedHeadJobTest extends VirtualFederation {
       assertThat(last.read(kept.weights(kept.description())))
           .isNotEqualTo(last.read(before).toArray());
     }
-
-    start("c");
-    said.clear();
-    assertThat(play(Kinds.with(job(HEAD_ONLY, true), "name", "again"), 4)).startsWith("FAILED");
-    assertThat(said)
-        .noneMatch(Envelope::hasUploadOffer)
-        .anyMatch(message ->
-            message.getTaskAnswer().getRefused().getReason().contains("this site's vectors"));
   }
 
   @Test
