@@ -46,13 +46,12 @@ class FullDiskIT {
     try (campaign) {
       Path filler = home.resolve("filler");
       campaign.start(KillCampaign.COORDINATOR);
-      Path head = home.resolve("runs").resolve(job.name()).resolve("models/model.json");
-      campaign.await(() -> Files.exists(head)); // the job has begun; now the disk fills
+      ManagedProcess coordinator = campaign.federation().process(KillCampaign.COORDINATOR);
+      campaign.await(() -> coordinator.endOfLog().contains("waits for")); // the job is queued
       fill(filler);
       for (String site : KillCampaign.SITES) {
         campaign.start(site);
       }
-      ManagedProcess coordinator = campaign.federation().process(KillCampaign.COORDINATOR);
       assertThat(coordinator.await(KillCampaign.LONGEST_WAIT)).isTrue();
       assertThat(coordinator.exitCode()).as(coordinator.endOfLog()).hasValue(1);
       assertThat(coordinator.endOfLog())
