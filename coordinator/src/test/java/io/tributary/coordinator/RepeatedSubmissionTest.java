@@ -17,7 +17,7 @@ class RepeatedSubmissionTest {
   private static final JobView JOB =
       new JobView(
           "study", "study.1", "running", null, 0, 1, null, null, "", null, null, null, null, null,
-          null, null, null, null);
+          null, null, null, null, null);
 
   private final List<JobView> home = new ArrayList<>();
   private int lostRequests;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 /** Lets a site in that makes its own key. */
 abstract class AdmissionVerb extends AuthorityVerb {
   static final String STEWARD_HINT =
-      "The new site approves every job unless it asks for a steward. To have a person there approve each job first, add --steward to that command.";
+      "The new site approves every job that has the protection it requires, unless it asks for a steward. To have a person there approve each job first, add --steward to that command.";
 
   @Option(names = "--site", required = true, description = "Name of the site.")
   String site;

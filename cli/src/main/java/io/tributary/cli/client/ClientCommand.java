@@ -361,6 +361,7 @@ final class ClientCommand extends Noun {
               reason,
               null,
               null,
+              null,
               null),
           !approved);
     }

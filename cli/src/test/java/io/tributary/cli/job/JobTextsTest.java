@@ -76,6 +76,7 @@ class JobTextsTest {
             null,
             null,
             null,
+            null,
             null);
     JobTexts.status(
         new PrintWriter(text, true),

@@ -24,7 +24,7 @@ class JobWatchTest {
     return new JobDetails(
         new JobView(
             "j", "r", state, null, 0, 3, null, null, "", null, null, null, null, null, null, null,
-            null, null),
+            null, null, null),
         new JobStatus(
             "j",
             state,

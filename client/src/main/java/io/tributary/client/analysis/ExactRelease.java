@@ -94,7 +94,7 @@ public final class ExactRelease {
     return ofSets(job, policy, () -> RecordSketches.ofNumbers(persons));
   }
 
-  /** Of a trainer of the site's own, only the number of examples under one split is known. */
+  /** Describes a user's trainer by its number of examples, since we cannot see its records. */
   static ExactRelease ofCount(JobSpec job, SitePolicy policy, long examples) {
     String program = job.model().external() == null ? "" : job.model().external().program();
     String split =

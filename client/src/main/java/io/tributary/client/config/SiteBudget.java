@@ -10,7 +10,7 @@ import io.tributary.common.job.PrivacyRules;
  *     one that does not fit whole
  */
 public record SiteBudget(Double epsilon, Double delta, Boolean partial) {
-  /** Of a site that requires a protection, and states no budget. */
+  /** The budget of a site that requires noise or masks, unless its file sets another. */
   public static final SiteBudget DEFAULT = new SiteBudget(8.0, 1e-6, false);
 
   /** Checks the bounds. */

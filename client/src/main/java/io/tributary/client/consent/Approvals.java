@@ -30,19 +30,7 @@ public final class Approvals {
       String submittedBy,
       String purpose,
       String reference,
-      String question) {
-    public Entry(
-        String name,
-        String digest,
-        String state,
-        String by,
-        String reason,
-        String submittedBy,
-        String purpose,
-        String reference) {
-      this(name, digest, state, by, reason, submittedBy, purpose, reference, null);
-    }
-  }
+      String question) {}
 
   public Approvals(ApprovalFiles files) {
     this.files = files;

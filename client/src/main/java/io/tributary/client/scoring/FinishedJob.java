@@ -115,6 +115,7 @@ public record FinishedJob(JobSpec job, ModelDirectory model, int rounds, Instant
         null,
         null,
         null,
+        null,
         null);
   }
 

@@ -55,7 +55,7 @@ function message(site, {line, expiry, local}) {
     + `and run this with your file or folder in place of DATA:\n\ntributary client join "${line}" --data DATA\n\n`
     + 'For a table of labelled texts, add --text COLUMN --label COLUMN. '
     + `It works once, until ${new Date(expiry).toUTCString()}.\n\n`
-    + 'Your site approves every job unless it asks for a steward. '
+    + 'Your site approves every job that has the protection it requires, unless it asks for a steward. '
     + 'To have a person at your site approve each job first, add --steward.');
   const copied = el('span', {role: 'status'});
 

@@ -55,48 +55,6 @@ public record JobView(
     @JsonIgnore Wait waitKind,
     @JsonIgnore List<String> sitesInReason) {
 
-  /** A job that waits for no approval of a near repeat. */
-  public JobView(
-      String job,
-      String runId,
-      String state,
-      String reason,
-      int round,
-      int rounds,
-      String modelDigest,
-      String modelDirectory,
-      String submittedAt,
-      Boolean roundsAtMost,
-      String submittedBy,
-      List<String> sites,
-      Map<String, String> missingSites,
-      Boolean waitsForSites,
-      Boolean waiting,
-      String study,
-      Wait waitKind,
-      List<String> sitesInReason) {
-    this(
-        job,
-        runId,
-        state,
-        reason,
-        round,
-        rounds,
-        modelDigest,
-        modelDirectory,
-        submittedAt,
-        roundsAtMost,
-        submittedBy,
-        sites,
-        missingSites,
-        waitsForSites,
-        waiting,
-        study,
-        null,
-        waitKind,
-        sitesInReason);
-  }
-
   /** A wait whose reason continues the words "The job". */
   public enum Wait {
     /** It cannot go on yet. */

@@ -140,6 +140,7 @@ public final class JobViews {
         null,
         row.spec().study(),
         null,
+        null,
         row.isStranded() ? Attendance.namedIn(row.reason()) : null);
   }
 

@@ -294,6 +294,7 @@ class AdminServerTest {
             null,
             null,
             null,
+            null,
             null);
 
     final List<JobSpec> submitted = new CopyOnWriteArrayList<>();

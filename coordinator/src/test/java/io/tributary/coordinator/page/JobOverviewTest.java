@@ -85,6 +85,7 @@ class JobOverviewTest {
             null,
             null,
             null,
+            null,
             null));
   }
 

@@ -88,6 +88,7 @@ class LiveSheetTest {
             null,
             null,
             null,
+            null,
             null);
     JobStatus status =
         new JobStatus(
@@ -180,6 +181,7 @@ class LiveSheetTest {
             List.of("north"),
             Map.of("south", "away"),
             waits,
+            null,
             null,
             null,
             kind,
