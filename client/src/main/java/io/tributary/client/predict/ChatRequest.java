@@ -38,6 +38,7 @@ public final class ChatRequest {
   private double topP = 1;
   private double repetitionPenalty = 1;
   private @Nullable Long seed;
+  private @Nullable Boolean thinks;
 
   /** Begins a conversation without messages. */
   public ChatRequest() {}
@@ -115,6 +116,11 @@ public final class ChatRequest {
                 rules.singleCall()));
   }
 
+  /** Whether a reasoning model thinks first. By default it does so if it was trained to. */
+  public ChatRequest thinking(boolean on) {
+    return with(copy -> copy.thinks = on);
+  }
+
   /** Limits the answer's length. It also ends when the model's context is full. */
   public ChatRequest maxTokens(int count) {
     return with(copy -> copy.maxTokens = count);
@@ -172,6 +178,7 @@ public final class ChatRequest {
     copy.topP = topP;
     copy.repetitionPenalty = repetitionPenalty;
     copy.seed = seed;
+    copy.thinks = thinks;
     var unusedButChecked =
         Require.checked(() -> {
           change.accept(copy);
@@ -197,6 +204,7 @@ public final class ChatRequest {
             maxTokens,
             GenerationSettings.MAX_LENGTH,
             stops),
-        true);
+        true,
+        thinks);
   }
 }
