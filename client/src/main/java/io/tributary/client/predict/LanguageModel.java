@@ -16,14 +16,17 @@ import io.tributary.training.decode.Continuation;
 import io.tributary.training.decode.DecodingEngines;
 import io.tributary.training.decode.DecodingLoop;
 import io.tributary.training.decode.GenerationSettings;
+import io.tributary.training.decode.ScoredToken;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
+import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * on that thread, and its {@link DecodingLoop} computes.
  */
 public final class LanguageModel implements AutoCloseable {
+
+  /** Most answers to one query. They leave most of a step to other callers. */
+  public static final int MAX_ANSWERS = DecodingLoop.MAX_RUNNING / 4;
 
   /** A prompt is longer than the model's context. */
   public static final class TooLongException extends IllegalArgumentException {
@@ -216,6 +222,23 @@ public final class LanguageModel implements AutoCloseable {
     return start(List.of(prepare(query))).get(0);
   }
 
+  /** Begins several answers, which share the work on their prompt. The first is as if alone. */
+  public List<Answer> start(Query query, int answers) {
+    if (answers < 1 || answers > MAX_ANSWERS) {
+      throw new IllegalArgumentException(
+          "a request can have 1 to " + MAX_ANSWERS + " answers, not " + answers);
+    }
+    return start(Collections.nCopies(answers, prepare(query)));
+  }
+
+  /** Writes a token and its alternatives out. */
+  TokenProbability spelled(ScoredToken scored) {
+    return new TokenProbability(
+        ByteBuffer.wrap(tokenizer.spelling(scored.token())),
+        scored.logProbability(),
+        scored.alternatives().stream().map(this::spelled).toList());
+  }
+
   /** An answer's last token is never read, so it needs no position. */
   private GenerationSettings limited(Query query, int promptTokens) {
     GenerationSettings asked = query.settings();
@@ -224,7 +247,8 @@ public final class LanguageModel implements AutoCloseable {
             asked.choice(),
             Math.min(asked.maxTokens(), positions() - promptTokens + 1),
             asked.maxBytes(),
-            asked.stops())
+            asked.stops(),
+            asked.alternatives())
         : asked;
   }
 

@@ -8,6 +8,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.LocatedToken;
+import io.tributary.training.tokens.TokenBytes;
 import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;

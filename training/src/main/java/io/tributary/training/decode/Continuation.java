@@ -4,13 +4,19 @@ import io.tributary.training.decode.GrowingText.CharacterStream;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.RunningBatch;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** One text while it is generated. Only its {@link #result} is safe on any thread. */
+/**
+ * One text while it is generated. Its {@link #result} and {@link #scored} are safe on any thread.
+ */
 @NullMarked
 public final class Continuation implements RunningBatch.Text {
   final TokenText vocabulary;
@@ -22,6 +28,8 @@ public final class Continuation implements RunningBatch.Text {
   private final Consumer<String> pieces;
   private final CharacterStream characters = new CharacterStream();
   private final CompletableFuture<GeneratedText> result = new CompletableFuture<>();
+  private final List<ScoredToken> scored = Collections.synchronizedList(new ArrayList<>());
+  private final List<Integer> scoredByPiece = new ArrayList<>(List.of(0)); // guarded by scored
   private int toldBytes;
   private volatile int reusedTokens;
 
@@ -60,6 +68,19 @@ public final class Continuation implements RunningBatch.Text {
     return reusedTokens;
   }
 
+  /** The tokens so far, if the settings ask for scores. That which ends the text has none. */
+  public List<ScoredToken> scored() {
+    return List.copyOf(scored);
+  }
+
+  /** Those that came with a piece, counted from 0. One past the last piece has the rest. */
+  public List<ScoredToken> scored(int piece) {
+    synchronized (scored) {
+      int end = piece + 1 < scoredByPiece.size() ? scoredByPiece.get(piece + 1) : scored.size();
+      return List.copyOf(scored.subList(scoredByPiece.get(piece), end));
+    }
+  }
+
   boolean isDrawn() {
     return sampler != null;
   }
@@ -67,9 +88,16 @@ public final class Continuation implements RunningBatch.Text {
   /** Ends with what a beam search has found. */
   void finish(GeneratedText found) {
     if (!found.text().isEmpty()) {
-      pieces.accept(found.text());
+      tell(found.text());
     }
     result.complete(found);
+  }
+
+  private void tell(String piece) {
+    synchronized (scored) {
+      scoredByPiece.add(scored.size());
+    }
+    pieces.accept(piece);
   }
 
   @Override
@@ -102,16 +130,20 @@ public final class Continuation implements RunningBatch.Text {
     if (hasEnded()) {
       return DecodingEngine.IDLE;
     }
-    int token = Objects.requireNonNull(sampler).draw(logits, from, text::allows, text::isBlank);
+    int token = Objects.requireNonNull(sampler).draw(logits, from, text.reader());
     if (token == TokenText.NO_TOKEN) {
       text.cutOff();
     } else {
       text.append(token);
+      if (settings.alternatives().isPresent() && !vocabulary.endsText(token)) {
+        float[] row = Arrays.copyOfRange(logits, from, from + vocabulary.tokens());
+        scored.add(ScoredToken.of(token, row, settings.alternatives().getAsInt()));
+      }
     }
     String piece = text.settled(characters, toldBytes);
     toldBytes = text.settledBytes();
     if (!piece.isEmpty()) {
-      pieces.accept(piece);
+      tell(piece);
     }
     if (text.ending().isEmpty()) {
       return token;

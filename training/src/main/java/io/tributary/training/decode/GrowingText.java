@@ -72,14 +72,8 @@ final class GrowingText {
     }
   }
 
-  boolean allows(int token) {
-    return reader.allows(token);
-  }
-
-  /** JSON allows spaces almost anywhere, so a model that wants prose would write only those. */
-  boolean isBlank(int token) {
-    return !vocabulary.endsText(token)
-        && new String(reader.copy().next(token), StandardCharsets.UTF_8).isBlank();
+  TokenText.Reader reader() {
+    return reader;
   }
 
   /** Ends a text that no token may continue. */

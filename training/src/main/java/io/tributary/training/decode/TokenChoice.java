@@ -3,7 +3,7 @@ package io.tributary.training.decode;
 /** How tokens are chosen from logits: by drawing (greedy included) or by beam search. */
 public sealed interface TokenChoice {
   /** Most that a repetition penalty may be: beyond, no token could come twice anyway. */
-  double MAX_REPETITION_PENALTY = 100;
+  int MAX_REPETITION_PENALTY = 100;
 
   /**
    * θ of Keskar et al., "CTRL: a conditional transformer language model for controllable
@@ -13,36 +13,39 @@ public sealed interface TokenChoice {
    */
   double repetitionPenalty();
 
-  /** Checks the bounds of a repetition penalty. */
-  private static void requireRepetitionPenalty(double penalty) {
-    if (!(penalty >= 1 && penalty <= MAX_REPETITION_PENALTY)) {
+  private static void requireBetween(String name, double value, int least, int most) {
+    if (!(value >= least && value <= most)) {
       throw new IllegalArgumentException(
-          "repetition-penalty is "
-              + penalty
-              + ": it must be between 1 and "
-              + (int) MAX_REPETITION_PENALTY);
+          name + " is " + value + ": it must be between " + least + " and " + most);
     }
   }
 
   /**
-   * How the next token is drawn: repetition penalty, temperature, top-k and top-p, in this order.
+   * How the next token is drawn: the penalties, temperature, top-k, top-p and min-p, in this order.
    *
    * @param temperature divides the logits; 0 always takes the likeliest token
    * @param topK only the k likeliest tokens are drawn from (Fan et al., 2018); at least 1
    * @param topP only the fewest likeliest tokens that hold this much probability are drawn from
    *     (Holtzman et al., 2020); above 0, 1 keeps all
+   * @param minP only tokens that have this share of the likeliest one's probability are drawn from
    * @param repetitionPenalty see {@link #repetitionPenalty}
+   * @param presencePenalty is taken once from the logit of each token that was drawn before
+   * @param frequencyPenalty is taken from it for each time that it was drawn
    * @param seed of the draws
    */
   record SamplingSettings(
-      double temperature, int topK, double topP, double repetitionPenalty, long seed)
+      double temperature,
+      int topK,
+      double topP,
+      double minP,
+      double repetitionPenalty,
+      double presencePenalty,
+      double frequencyPenalty,
+      long seed)
       implements TokenChoice {
     /** Checks the bounds. */
     public SamplingSettings {
-      if (!(temperature >= 0 && temperature <= 100)) {
-        throw new IllegalArgumentException(
-            "temperature is " + temperature + ": it must be between 0 and 100");
-      }
+      requireBetween("temperature", temperature, 0, 100);
       if (topK < 1) {
         throw new IllegalArgumentException("top-k is " + topK + ": it must be at least 1");
       }
@@ -50,7 +53,16 @@ public sealed interface TokenChoice {
         throw new IllegalArgumentException(
             "top-p is " + topP + ": it must be above 0 and at most 1");
       }
-      requireRepetitionPenalty(repetitionPenalty);
+      requireBetween("min-p", minP, 0, 1);
+      requireBetween("repetition-penalty", repetitionPenalty, 1, MAX_REPETITION_PENALTY);
+      requireBetween("presence-penalty", presencePenalty, -2, 2);
+      requireBetween("frequency-penalty", frequencyPenalty, -2, 2);
+    }
+
+    /** Without min-p, and with no penalty but that for repetition. */
+    public SamplingSettings(
+        double temperature, int topK, double topP, double repetitionPenalty, long seed) {
+      this(temperature, topK, topP, 0, repetitionPenalty, 0, 0, seed);
     }
 
     /** Always the likeliest token; of equal ones the lower. */
@@ -85,11 +97,8 @@ public sealed interface TokenChoice {
         throw new IllegalArgumentException(
             "beams is " + width + ": it must be between 1 and " + MAX_WIDTH);
       }
-      if (!(lengthPenalty >= 0 && lengthPenalty <= 10)) {
-        throw new IllegalArgumentException(
-            "length-penalty is " + lengthPenalty + ": it must be between 0 and 10");
-      }
-      requireRepetitionPenalty(repetitionPenalty);
+      requireBetween("length-penalty", lengthPenalty, 0, 10);
+      requireBetween("repetition-penalty", repetitionPenalty, 1, MAX_REPETITION_PENALTY);
     }
 
     /** log P(Y) / lp(Y). */

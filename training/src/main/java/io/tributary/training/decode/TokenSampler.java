@@ -3,7 +3,8 @@ package io.tributary.training.decode;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import java.util.Arrays;
-import java.util.function.IntPredicate;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -12,7 +13,8 @@ public final class TokenSampler {
   private final SamplingSettings settings;
   private final SeenTokens seen;
   private final CounterRandom random;
-  private final float[] row;
+  private final int tokens;
+  private final Map<Integer, Integer> drawn = new HashMap<>(); // how often, by token
 
   /**
    * Opens a sampler for one sequence.
@@ -25,7 +27,7 @@ public final class TokenSampler {
     this.settings = settings;
     this.seen = new SeenTokens(settings.repetitionPenalty(), prompt);
     this.random = random;
-    this.row = new float[tokens];
+    this.tokens = tokens;
   }
 
   /**
@@ -47,43 +49,43 @@ public final class TokenSampler {
   }
 
   /**
-   * Draws one token and remembers it.
+   * Draws one of the tokens that may come next, and remembers it.
    *
    * @param logits values of all tokens from index {@code from}
+   * @return {@link TokenText#NO_TOKEN} if none may
    */
-  int draw(float[] logits, int from) {
-    return draw(logits, from, token -> true, token -> false);
-  }
-
-  /**
-   * The same among the allowed tokens; {@link TokenText#NO_TOKEN} if there is none. Asking about
-   * all of them is slow, so it first draws as usual, and mostly that token is allowed.
-   *
-   * @param filler tokens that stand in for a forbidden one only if no other can
-   */
-  public int draw(float[] logits, int from, IntPredicate allowed, IntPredicate filler) {
-    seen.penalise(logits, from, row);
-    int token = drawFromRow();
-    if (!allowed.test(token)) {
-      int left = 0;
-      for (int other = 0; other < row.length; other++) {
-        row[other] = allowed.test(other) ? row[other] : Float.NEGATIVE_INFINITY;
-        left += row[other] > Float.NEGATIVE_INFINITY ? 1 : 0;
-      }
-      if (left == 0) {
+  public int draw(float[] logits, int from, TokenText.Reader text) {
+    float[] row = penalised(logits, from);
+    // Asking about one token is quick. If no token is cut, a second draw under the mask after a
+    // forbidden one has the same distribution as a single one. Cuts depend on the mask.
+    int token = settings.temperature() == 0 || !cuts() ? drawFromRow(row) : TokenText.NO_TOKEN;
+    if (token == TokenText.NO_TOKEN || !text.allows(token)) {
+      text.forbid(row);
+      if (row[likeliest(row)] == Float.NEGATIVE_INFINITY) {
         return TokenText.NO_TOKEN;
       }
-      for (token = drawFromRow(); left > 1 && filler.test(token); left--) {
-        row[token] = Float.NEGATIVE_INFINITY;
-        token = drawFromRow();
-      }
+      token = drawFromRow(row);
     }
     seen.add(token);
+    drawn.merge(token, 1, Integer::sum);
     return token;
   }
 
-  private int drawFromRow() {
-    return settings.temperature() == 0 ? likeliest(row) : drawFrom(probabilitiesOfRow());
+  private boolean cuts() {
+    return settings.topK() < tokens || settings.topP() < 1 || settings.minP() > 0;
+  }
+
+  /** The row is not kept, since thousands of texts may wait with their samplers. */
+  private float[] penalised(float[] logits, int from) {
+    float[] row = new float[tokens];
+    seen.penalise(logits, from, row);
+    drawn.forEach((token, count) ->
+        row[token] -= (float) (settings.presencePenalty() + count * settings.frequencyPenalty()));
+    return row;
+  }
+
+  private int drawFromRow(float[] row) {
+    return settings.temperature() == 0 ? likeliest(row) : drawFrom(probabilitiesOf(row));
   }
 
   private int drawFrom(double[] probabilities) {
@@ -103,51 +105,42 @@ public final class TokenSampler {
 
   /** The distribution that is drawn from. */
   double[] probabilities(float[] logits, int from) {
-    seen.penalise(logits, from, row);
-    return probabilitiesOfRow();
+    return probabilitiesOf(penalised(logits, from));
   }
 
-  private double[] probabilitiesOfRow() {
-    double[] probabilities = new double[row.length];
+  private double[] probabilitiesOf(float[] row) {
+    double[] weights = new double[tokens]; // the likeliest token has 1
+    int best = likeliest(row);
     if (settings.temperature() == 0) {
-      probabilities[likeliest(row)] = 1;
-      return probabilities;
+      weights[best] = 1;
+      return weights;
     }
-    if (settings.topK() >= row.length
-        && settings.topP() == 1) { // no token is cut, so none is sorted
-      double largest = row[likeliest(row)];
-      Arrays.setAll(
-          probabilities, token -> Math.exp((row[token] - largest) / settings.temperature()));
-      double sum = Arrays.stream(probabilities).sum();
-      Arrays.setAll(probabilities, token -> probabilities[token] / sum);
-      return probabilities;
+    double largest = row[best];
+    Arrays.setAll(weights, token -> Math.exp((row[token] - largest) / settings.temperature()));
+    if (settings.topK() < tokens || settings.topP() < 1) {
+      keepLikeliest(weights, sorted(row));
     }
-    long[] order = sorted(row);
-    int kept = Math.min(settings.topK(), row.length);
-    double largest = row[token(order[0])];
-    double sum = 0;
-    for (int i = 0; i < kept; i++) {
-      int token = token(order[i]);
-      double weight = Math.exp((row[token] - largest) / settings.temperature());
-      probabilities[token] = weight;
-      sum += weight;
-    }
-    return cutToTopP(probabilities, order, kept, sum);
+    Arrays.setAll(weights, token -> weights[token] < settings.minP() ? 0 : weights[token]);
+    double sum = Arrays.stream(weights).sum();
+    Arrays.setAll(weights, token -> weights[token] / sum);
+    return weights;
   }
 
-  /** Keeps the fewest likeliest weights that hold top-p of their sum; scales them to sum to 1. */
-  private double[] cutToTopP(double[] weights, long[] order, int kept, double sum) {
-    double wanted = settings.topP() * sum;
+  /** Keeps, of the top k weights, the fewest that hold top-p of their sum. */
+  private void keepLikeliest(double[] weights, long[] order) {
+    int topK = Math.min(settings.topK(), tokens);
+    double sum = 0;
+    for (int i = 0; i < topK; i++) {
+      sum += weights[token(order[i])];
+    }
     double held = 0;
-    int nucleus = 0;
-    while (nucleus < kept && (settings.topP() == 1 || held < wanted)) {
-      held += weights[token(order[nucleus++])];
+    int kept = 0;
+    while (kept < topK && (settings.topP() == 1 || held < settings.topP() * sum)) {
+      held += weights[token(order[kept++])];
     }
-    for (int i = 0; i < kept; i++) {
-      int token = token(order[i]);
-      weights[token] = i < nucleus ? weights[token] / held : 0;
+    for (int i = kept; i < tokens; i++) {
+      weights[token(order[i])] = 0;
     }
-    return weights;
   }
 
   /** Index of the largest value. */

@@ -42,6 +42,15 @@ public interface TokenText {
       return true;
     }
 
+    /** Sets the logit of each token that {@link #allows} refuses to negative infinity. */
+    default void forbid(float[] logits) {
+      for (int token = 0; token < logits.length; token++) {
+        if (!allows(token)) {
+          logits[token] = Float.NEGATIVE_INFINITY;
+        }
+      }
+    }
+
     /** A reader that goes on from here by itself. */
     Reader copy();
   }

@@ -28,6 +28,7 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
   private final int[] prefix;
   private final int[] suffix;
   private List<Integer> ends = List.of();
+  private byte[][] spellings = {}; // guarded by this; read when they are first needed
 
   private HuggingFaceTextTokenizer(NativeTokenizer tokenizer, TokenizerFile file) {
     this.tokenizer = tokenizer;
@@ -141,6 +142,17 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
       wide[i] = ids[i];
     }
     return tokenizer.decode(wide).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** A special token has its name. */
+  @Override
+  public synchronized byte[] spelling(int id) {
+    if (spellings.length == 0) {
+      spellings = TokenBytes.of(file);
+    }
+    return spellings[id].length > 0
+        ? spellings[id].clone()
+        : file.added().getOrDefault(id, "").getBytes(StandardCharsets.UTF_8);
   }
 
   @Override

@@ -34,6 +34,11 @@ public interface TextTokenizer extends AutoCloseable {
     return new String(decode(ids), StandardCharsets.UTF_8);
   }
 
+  /** The bytes of one token, also if they are a part of a character. */
+  default byte[] spelling(int id) {
+    return decode(new int[] {id});
+  }
+
   /** Number of ids: every id is below it. */
   int vocabularySize();
 

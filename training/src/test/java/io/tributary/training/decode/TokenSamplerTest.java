@@ -20,6 +20,8 @@ class TokenSamplerTest {
   private static final Offset<Double> CLOSE = Offset.offset(1e-6);
   private static final Offset<Double> HUNDREDTHS = Offset.offset(5e-3);
 
+  private static final TokenText.Reader FREE = PieceText.of().read(new int[0]);
+
   /** Logits whose exponentials are 1, 2, 4, 8, behind one value that is not part of the row. */
   private static final float[] LOGITS = {
     99f, 0f, (float) Math.log(2), (float) Math.log(4), (float) Math.log(8)
@@ -93,7 +95,11 @@ class TokenSamplerTest {
     float[] logits = {1.5f, 2, 3};
     // 1.5, 2, 1.5 → 1.5, 1, 1.5 → .75, 1, 1.5: of equal ones the lower.
     assertThat(
-            new int[] {sampler.draw(logits, 0), sampler.draw(logits, 0), sampler.draw(logits, 0)})
+            new int[] {
+              sampler.draw(logits, 0, FREE),
+              sampler.draw(logits, 0, FREE),
+              sampler.draw(logits, 0, FREE)
+            })
         .containsExactly(1, 0, 2);
   }
 
@@ -110,7 +116,7 @@ class TokenSamplerTest {
     TokenSampler sampler = sampler(new SamplingSettings(1, 3, 1, 1, 0), 4);
     int[] counts = new int[4];
     for (int i = 0; i < 14_000; i++) {
-      counts[sampler.draw(LOGITS, 1)]++;
+      counts[sampler.draw(LOGITS, 1, FREE)]++;
     }
     assertThat(counts[0]).isZero();
     assertThat(counts[1]).isBetween(1_800, 2_200);
@@ -172,7 +178,7 @@ class TokenSamplerTest {
   @Test
   void logitsThatAreNoNumbersAreRefused() {
     TokenSampler sampler = sampler(SamplingSettings.greedy(), 2);
-    assertThatThrownBy(() -> sampler.draw(new float[] {1, Float.NaN}, 0))
+    assertThatThrownBy(() -> sampler.draw(new float[] {1, Float.NaN}, 0, FREE))
         .hasMessage("the logit of token 1 is not a number: the model has diverged");
   }
 

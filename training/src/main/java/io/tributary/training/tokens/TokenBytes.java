@@ -1,7 +1,8 @@
-package io.tributary.training.chat;
+package io.tributary.training.tokens;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.training.tokens.TokenizerFile;
+import io.tributary.common.store.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Pattern;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** Reads which bytes each token adds to a text. A decoder hides those of half a character. */
 @NullMarked
-final class TokenBytes {
+public final class TokenBytes {
   private static final Pattern ONE_BYTE = Pattern.compile("<0x\\p{XDigit}{2}>");
 
   /** A byte-level vocabulary writes these bytes as the characters from U+0100 on. */
@@ -21,8 +22,14 @@ final class TokenBytes {
 
   private TokenBytes() {}
 
-  static byte[][] of(TokenizerFile file) {
-    JsonNode json = ToolCall.parsed(file.json());
+  /** By id. A special token has none. */
+  public static byte[][] of(TokenizerFile file) {
+    JsonNode json;
+    try {
+      json = Json.MAPPER.readTree(file.json());
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("it was written from a tree", e);
+    }
     boolean byteLevel = json.path("decoder").findValuesAsText("type").contains("ByteLevel");
     byte[][] bytes = new byte[file.vocabularySize()][];
     Arrays.fill(bytes, new byte[0]);
