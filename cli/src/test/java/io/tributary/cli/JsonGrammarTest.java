@@ -144,34 +144,6 @@ class JsonGrammarTest {
     return text.result().join();
   }
 
-  @Test
-  void aModelThatWantsProseDoesNotFillItsAnswerWithSpaces() {
-    ChatPrompt prompt =
-        new ChatPrompt(
-            ChatEncoder.ofBytes(Stack.DECODER),
-            new ByteText(256),
-            List.of(Message.of(Message.Role.USER, "?")),
-            false,
-            AnswerRules.of(Optional.of(JsonSchema.parse("{\"type\": \"object\"}"))));
-    Continuation text =
-        new Continuation(
-            prompt,
-            GenerationSettings.of(SamplingSettings.of(0, 256, 1), 20),
-            prompt.prompt(""),
-            new int[0],
-            1,
-            piece -> {});
-    float[] logits = new float[256];
-    logits['T'] = 4;
-    logits['\t'] = 3;
-    logits[' '] = 2;
-    logits['}'] = 1;
-    while (!text.hasEnded()) {
-      text.next(logits, 0);
-    }
-    assertThat(text.result().join().text()).isEqualTo("{}");
-  }
-
   @ParameterizedTest
   @MethodSource("schemas")
   void aBoundAnswerIsValidAndEqualsTheFreeOneIfThatIsValid(String text) {

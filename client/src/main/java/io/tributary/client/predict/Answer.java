@@ -3,12 +3,17 @@ package io.tributary.client.predict;
 import io.tributary.common.runtime.Daemons;
 import io.tributary.training.chat.ChatPrompt;
 import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Reply;
 import io.tributary.training.decode.Continuation;
 import io.tributary.training.decode.GeneratedText;
+import io.tributary.training.decode.ScoredToken;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,13 +21,22 @@ import org.jspecify.annotations.Nullable;
  * up no other text. One thread reads it, and any may cancel it.
  */
 public final class Answer {
+  /**
+   * What has been added to the {@link #reply}.
+   *
+   * @param scored the tokens since the last piece, if the settings ask for scores
+   */
+  public record Piece(String thought, String text, List<ScoredToken> scored) {}
+
   private final BlockingQueue<Optional<String>> pieces;
   private final Continuation text;
   private final @Nullable ChatPrompt chat;
   private final int promptTokens;
   private final String note;
   private String written = "";
-  private int given;
+  private int taken;
+  private int givenThought;
+  private int givenText;
   private boolean exhausted;
 
   Answer(
@@ -39,32 +53,41 @@ public final class Answer {
     var _ = text.result().whenComplete((_, _) -> pieces.add(Optional.empty()));
   }
 
-  /** Waits for more of the text of {@link #message}; empty at its end. */
+  /** Waits for more of the {@link #reply}; empty at its end. */
+  public Optional<Piece> nextPiece() {
+    return next(this::soFar);
+  }
+
+  /** The same for the content of the {@link #message}. */
   public Optional<String> nextText() {
-    return next(true);
+    return next(() -> Reply.of(soFar().content())).map(Piece::text);
   }
 
   /** The same for all that the model writes, with its calls as they are spelled. */
   public Optional<String> nextWritten() {
-    return next(false);
+    return next(() -> Reply.of(exhausted ? generated().text() : written)).map(Piece::text);
   }
 
-  private Optional<String> next(boolean parsed) {
+  private Reply soFar() {
+    return exhausted ? reply() : chat == null ? Reply.of(written) : chat.settled(written);
+  }
+
+  private Optional<Piece> next(Supplier<Reply> reading) {
+    List<ScoredToken> scored = new ArrayList<>();
     while (!exhausted) {
-      Optional<String> piece = await(pieces::take);
-      exhausted = piece.isEmpty();
-      if (exhausted) {
-        written = parsed ? message().content() : generated().text();
-      } else {
-        written += piece.get();
-      }
-      int from = given;
-      given =
-          Math.max(
-              given,
-              exhausted || !parsed || chat == null ? written.length() : chat.settled(written));
-      if (given > from) {
-        return Optional.of(written.substring(from, given));
+      Optional<String> more = await(pieces::take);
+      exhausted = more.isEmpty();
+      written += more.orElse("");
+      Reply now = reading.get();
+      scored.addAll(text.scored(taken++));
+      Piece piece =
+          new Piece(now.thought().substring(givenThought), now.text().substring(givenText), scored);
+      givenThought = now.thought().length();
+      givenText = now.text().length();
+      if (!piece.thought().isEmpty()
+          || !piece.text().isEmpty()
+          || (exhausted && !scored.isEmpty())) {
+        return Optional.of(piece);
       }
     }
     return Optional.empty();
@@ -88,10 +111,30 @@ public final class Answer {
     }
   }
 
-  /** Waits for the end, and splits the answer into its text and its calls. */
+  /** Waits for the end, and splits the answer. */
+  public Reply reply() {
+    GeneratedText whole = generated();
+    return chat == null
+        ? Reply.of(whole.text())
+        : chat.reply(whole.text(), whole.ending() != GeneratedText.Ending.LENGTH);
+  }
+
+  /** The same, as a conversation keeps it. */
   public Message message() {
-    String whole = generated().text();
-    return chat == null ? Message.of(Message.Role.ASSISTANT, whole) : chat.reply(whole);
+    Reply reply = reply();
+    return new Message(Message.Role.ASSISTANT, reply.content(), true, reply.calls(), List.of());
+  }
+
+  /** Waits for the end, and counts the tokens of a think block that is not empty. */
+  public int thoughtTokens() {
+    return chat == null || reply().thought().isEmpty()
+        ? 0
+        : chat.thoughtTokens(generated().tokens());
+  }
+
+  /** The tokens so far, if the settings ask for scores. */
+  public List<ScoredToken> scored() {
+    return text.scored();
   }
 
   public int promptTokens() {

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -96,24 +97,17 @@ public final class ChatRequest {
 
   /** Lets the model answer only with one call of this tool. */
   public ChatRequest requireCall(String tool) {
-    return with(copy -> copy.rules = new AnswerRules(rules.schema(), true, tool, true));
+    return with(copy -> copy.rules = rules.withOnly(Set.of(tool)).requiringCall().withSingleCall());
   }
 
   /** Ends the answer after its first call. */
   public ChatRequest singleCall() {
-    return with(copy ->
-        copy.rules = new AnswerRules(rules.schema(), rules.requiresCall(), rules.tool(), true));
+    return with(copy -> copy.rules = rules.withSingleCall());
   }
 
   /** Binds the answer's text to a JSON Schema. The model does not see it. */
   public ChatRequest schema(String json) {
-    return with(copy ->
-        copy.rules =
-            new AnswerRules(
-                Optional.of(JsonSchema.parse(json)),
-                rules.requiresCall(),
-                rules.tool(),
-                rules.singleCall()));
+    return with(copy -> copy.rules = rules.withSchema(JsonSchema.parse(json)));
   }
 
   /** Whether a reasoning model thinks first. By default it does so if it was trained to. */

@@ -1,124 +1,105 @@
 package io.tributary.training.chat;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.config.OneLine;
+import static io.tributary.training.chat.ChatText.THINK;
+import static io.tributary.training.chat.ChatText.THINK_END;
+
 import io.tributary.common.model.ChatFormat;
-import io.tributary.common.store.Json;
-import io.tributary.training.chat.Message.Role;
 import io.tributary.training.grammar.FreeText;
 import io.tributary.training.grammar.Grammar;
-import io.tributary.training.grammar.JsonSchema;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
-/** What an answer may look like, given its tools and its schema, and how its calls are found. */
+/** What an answer may look like, and how it is split: a think block, then text, calls or JSON. */
 @NullMarked
 final class AnswerForm {
-  /** How a call begins in a format that has no mark for it. */
-  private static final String BARE_CALL = "{\"name\"";
+  private final @Nullable CallForm calls;
+  private final @Nullable Grammar json;
+  private final boolean requiresCall;
+  private final boolean mayThink;
 
-  private final ChatFormat.Tools format;
-  private final String opening;
-  private final String closing;
+  /** Whether the prompt has begun the think block. */
+  private final boolean inThought;
 
-  AnswerForm(ChatFormat.Tools format) {
-    this.format = format;
-    this.opening = format.calls().before().strip();
-    this.closing = format.calls().after().strip();
+  AnswerForm(ChatFormat format, boolean thinks, List<Tool> offered, AnswerRules rules) {
+    calls = offered.isEmpty() ? null : new CallForm(format.tools(), offered, rules);
+    json = rules.schema().map(schema -> schema.before(Grammar.END)).orElse(null);
+    requiresCall = !rules.allowed(offered).isEmpty() && rules.requiresCall();
+    mayThink = thinks || (json == null && !requiresCall);
+    inThought = thinks && !ChatText.thinking(format).opening().isEmpty();
   }
 
-  /** Lets a model that thinks write its think block first. */
-  static Grammar afterThought(Grammar answer, boolean thinks) {
-    return thinks
-        ? Grammar.anyOf(List.of(answer, FreeText.until(ChatText.THINK_END, () -> answer)))
-        : answer;
+  /** The keywords of the tools that calls are not bound to. */
+  List<String> unbound() {
+    return calls == null ? List.of() : calls.unbound();
   }
 
-  /** Allows any text in which each call fits its tool; with a schema, calls or that JSON. */
-  Grammar grammar(JsonSchema call, AnswerRules rules) {
-    boolean single = rules.singleCall() || format.calls().between() == null;
-    if (rules.requiresCall()) {
-      return onlyCalls(call, single);
+  /** Empty if any answer will do. */
+  Optional<Grammar> grammar() {
+    Grammar answer;
+    if (calls == null) {
+      answer = json;
+    } else if (requiresCall) {
+      answer = calls.alone();
+    } else {
+      answer = json == null ? calls.inText() : Grammar.anyOf(List.of(json, calls.alone()));
     }
-    return rules
-        .schema()
-        .map(own -> Grammar.anyOf(List.of(own.before(Grammar.END), onlyCalls(call, single))))
-        .orElseGet(() -> textWithCalls(call, single));
+    return Optional.ofNullable(answer).map(this::afterThought);
   }
 
-  JsonSchema schemaOfCalls(List<Tool> tools) {
-    Map<String, JsonSchema> schemas = new LinkedHashMap<>();
-    for (Tool tool : tools) {
-      try {
-        schemas.put(tool.name(), tool.arguments());
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException(
-            "in the tool " + OneLine.of(tool.name()) + ", " + e.getMessage(), e);
-      }
+  private Grammar afterThought(Grammar answer) {
+    Grammar thought = FreeText.until(THINK_END, answer.mayEnd(), () -> answer);
+    return inThought ? thought : mayThink ? Grammar.ifBegins(THINK, thought, answer) : answer;
+  }
+
+  /** Returns as much of an unfinished answer as is sure to begin its parts. */
+  Reply settled(String written) {
+    return mayThink && !inThought && THINK.startsWith(written.stripLeading())
+        ? Reply.of("")
+        : read(written, false);
+  }
+
+  /**
+   * Splits an answer.
+   *
+   * @param whole whether the model has ended it; if not, what may become markup is left out
+   */
+  Reply read(String written, boolean whole) {
+    String answer = calls == null ? written : written.stripLeading();
+    if (!inThought && !(mayThink && answer.stripLeading().startsWith(THINK))) {
+      return reply("", "", answer, whole);
     }
-    return JsonSchema.ofCalls(schemas, format.argumentsKey());
-  }
-
-  private Grammar onlyCalls(JsonSchema call, boolean single) {
-    Grammar more = (read, rest) -> onlyCalls(call, false).read(read, rest);
-    Grammar after = single ? Grammar.END : Grammar.anyOf(List.of(Grammar.END, more));
-    return Grammar.spaces(Grammar.literal(opening, call.before(Grammar.literal(closing, after))));
-  }
-
-  /** What a call begins with. */
-  String mark() {
-    return opening.isEmpty() ? BARE_CALL : opening;
-  }
-
-  private Grammar textWithCalls(JsonSchema call, boolean single) {
-    return FreeText.unless(
-        mark(),
-        () -> {
-          Grammar one =
-              call.before(
-                  Grammar.literal(closing, single ? Grammar.END : textWithCalls(call, false)));
-          return opening.isEmpty()
-              ? Grammar.anyOf(one.after(BARE_CALL.getBytes(StandardCharsets.UTF_8)))
-              : one;
-        });
-  }
-
-  /** Splits an answer into its text and its calls. What is no whole call stays text. */
-  Message parsed(String answer) {
-    String mark = mark();
-    StringBuilder text = new StringBuilder();
-    List<ToolCall> calls = new ArrayList<>();
-    int done = 0;
-    int at = answer.indexOf(mark, Math.max(0, answer.indexOf(ChatText.THINK_END)));
-    for (; at >= 0; at = answer.indexOf(mark, Math.max(done, at + 1))) {
-      int start = at + opening.length();
-      try (JsonParser parser = Json.MAPPER.createParser(answer.substring(start).toCharArray())) {
-        JsonNode json =
-            Json.MAPPER
-                .reader()
-                .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                .readTree(parser);
-        String rest = answer.substring(start + (int) parser.currentLocation().getCharOffset());
-        if (json != null
-            && json.has(format.argumentsKey())
-            && rest.stripLeading().startsWith(closing)) {
-          calls.add(ToolCall.of(json));
-          text.append(answer, done, at);
-          done = answer.length() - rest.stripLeading().length() + closing.length();
-        }
-      } catch (IOException | IllegalArgumentException noCall) {
-        // It stays in the text.
-      }
+    int from = inThought ? 0 : answer.indexOf(THINK) + THINK.length();
+    int end = answer.indexOf(THINK_END, from);
+    if (end < 0) {
+      String thought = answer.substring(from);
+      return reply(whole ? thought : CallForm.before(THINK_END, thought), answer, "", whole);
     }
-    text.append(answer, done, answer.length());
-    return new Message(
-        Role.ASSISTANT, calls.isEmpty() ? answer : text.toString().strip(), true, calls, List.of());
+    String rest = answer.substring(end + THINK_END.length()).stripLeading();
+    String block = answer.substring(0, answer.length() - rest.length());
+    return reply(answer.substring(from, end), block, rest, whole);
+  }
+
+  private Reply reply(String thought, String block, String rest, boolean whole) {
+    Reply said = Reply.of(rest);
+    if (calls != null && json == null && !requiresCall) {
+      said = calls.read(rest, whole);
+    } else if (calls != null && isOnlyCalls(calls, rest, whole)) {
+      said = new Reply("", "", "", calls.read(rest, whole).calls());
+    }
+    String content = json == null ? block + said.text() : said.text();
+    boolean mayCall = calls != null && json == null && !(whole && said.calls().isEmpty());
+    return new Reply(
+        thought.strip(), said.text(), mayCall ? content.stripTrailing() : content, said.calls());
+  }
+
+  /** Where a call has no mark, JSON may begin as a call does. */
+  private boolean isOnlyCalls(CallForm calls, String text, boolean whole) {
+    if (json == null || requiresCall) {
+      return true;
+    }
+    Grammar rest = calls.alone().after(text);
+    return rest.mayEnd() || (rest != Grammar.NOTHING && !(whole && json.matches(text)));
   }
 }

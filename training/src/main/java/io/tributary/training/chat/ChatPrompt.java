@@ -1,9 +1,8 @@
 package io.tributary.training.chat;
 
-import io.tributary.training.chat.Message.Role;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.grammar.Grammar;
-import io.tributary.training.grammar.JsonSchema;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -18,11 +17,8 @@ public final class ChatPrompt implements TokenText {
   private final ChatEncoder encoder;
   private final TokenText words;
   private final int[] tokens;
-  private final Optional<AnswerForm> form;
+  private final AnswerForm form;
   private final Optional<Grammar> grammar;
-  private final Optional<JsonSchema> schema;
-  private final List<String> unbound;
-  private final boolean hidesThought;
 
   /**
    * Writes a conversation in the model's format.
@@ -36,56 +32,48 @@ public final class ChatPrompt implements TokenText {
       List<Message> messages,
       boolean thinks,
       AnswerRules rules) {
-    List<Tool> tools = rules.allowed(Message.toolsOf(messages));
     this.encoder = encoder;
     this.words = words;
     this.tokens = encoder.prompt(messages, thinks);
-    this.schema = rules.schema();
-    this.form =
-        tools.isEmpty() ? Optional.empty() : Optional.of(new AnswerForm(encoder.format().tools()));
-    this.hidesThought = thinks && schema.isPresent();
-    Optional<JsonSchema> call = form.map(own -> own.schemaOfCalls(tools));
-    this.unbound = call.map(JsonSchema::unsupported).orElse(List.of());
-    this.grammar =
-        form.map(own -> own.grammar(call.orElseThrow(), rules))
-            .or(() -> schema.map(own -> own.before(Grammar.END)))
-            .map(own -> AnswerForm.afterThought(own, hidesThought));
+    this.form = new AnswerForm(encoder.format(), thinks, Message.toolsOf(messages), rules);
+    this.grammar = form.grammar();
   }
 
   /** Says what the calls are not bound to. */
   public Optional<String> unbound() {
-    return unbound.isEmpty()
+    return form.unbound().isEmpty()
         ? Optional.empty()
-        : Optional.of("Calls are not bound to " + String.join(", ", unbound) + ".");
+        : Optional.of("Calls are not bound to " + String.join(", ", form.unbound()) + ".");
   }
 
-  /** Splits an answer into its text and its calls. Under a schema, the text is the JSON alone. */
-  public Message reply(String answer) {
-    int end = answer.indexOf(ChatText.THINK_END);
-    String text =
-        hidesThought && end >= 0 && !schema.orElseThrow().accepts(answer)
-            ? answer.substring(end + ChatText.THINK_END.length()).stripLeading()
-            : answer;
-    return form.map(own -> own.parsed(text)).orElseGet(() -> Message.of(Role.ASSISTANT, text));
+  /**
+   * Splits an answer into its thought, its text and its calls.
+   *
+   * @param whole whether the model has ended it; if not, what may become markup is left out
+   */
+  public Reply reply(String answer, boolean whole) {
+    return form.read(answer, whole);
   }
 
-  /** Returns how much of an unfinished answer is sure to begin the text of its {@link #reply}. */
-  public int settled(String answer) {
-    if (form.isEmpty() && !hidesThought) {
-      return answer.length();
-    }
-    if (hidesThought || !answer.equals(answer.stripLeading())) { // a call would strip the text
-      return 0;
-    }
-    String mark = form.orElseThrow().mark();
-    int end = answer.indexOf(mark);
-    if (end < 0) {
-      end = Math.max(0, answer.length() - mark.length());
-      while (!mark.startsWith(answer.substring(end))) {
-        end++;
+  /** Returns as much of an unfinished answer as is sure to begin its {@link #reply}. */
+  public Reply settled(String answer) {
+    return form.settled(answer);
+  }
+
+  /** Counts an answer's tokens up to the end of its think block, or all if that has no end. */
+  public int thoughtTokens(List<Integer> answer) {
+    StringBuilder bytes = new StringBuilder();
+    int count = 0;
+    for (int searched = 0;
+        count < answer.size() && bytes.indexOf(ChatText.THINK_END, searched) < 0;
+        count++) {
+      searched = bytes.length() - ChatText.THINK_END.length();
+      if (answer.get(count) < encoder.spellings().length) {
+        bytes.append(
+            new String(encoder.spellings()[answer.get(count)], StandardCharsets.ISO_8859_1));
       }
     }
-    return answer.substring(0, end).stripTrailing().length();
+    return count;
   }
 
   @Override

@@ -19,13 +19,9 @@ public final class FreeText implements Grammar {
     this.afterMark = afterMark;
   }
 
-  public static Grammar until(String mark, Supplier<Grammar> afterMark) {
-    return new FreeText(mark.getBytes(StandardCharsets.UTF_8), 0, true, afterMark);
-  }
-
-  /** The same for a text that may also end without the mark. */
-  public static Grammar unless(String mark, Supplier<Grammar> afterMark) {
-    return new FreeText(mark.getBytes(StandardCharsets.UTF_8), 0, false, afterMark);
+  /** Allows the text to end without the mark if {@code mayEnd} says so. */
+  public static Grammar until(String mark, boolean mayEnd, Supplier<Grammar> afterMark) {
+    return new FreeText(mark.getBytes(StandardCharsets.UTF_8), 0, !mayEnd, afterMark);
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** What may follow the bytes that were read so far. It is immutable. */
 @FunctionalInterface
@@ -13,6 +14,8 @@ public interface Grammar {
 
   /** A model that may write white space for ever sometimes does. */
   int MAX_SPACES = 64;
+
+  Grammar NOTHING = (_, _) -> {};
 
   Grammar END =
       new Grammar() {
@@ -43,6 +46,21 @@ public interface Grammar {
       readings = next.subList(0, Math.min(next.size(), MAX_READINGS));
     }
     return readings;
+  }
+
+  default Grammar after(String text) {
+    List<Grammar> readings = after(text.getBytes(StandardCharsets.UTF_8));
+    return readings.isEmpty() ? NOTHING : anyOf(readings);
+  }
+
+  /** Makes a grammar that cannot be empty only when it is read, so that it may contain itself. */
+  static Grammar later(Supplier<Grammar> grammar) {
+    return (read, rest) -> grammar.get().read(read, rest);
+  }
+
+  /** Reads {@code then} after a text that begins with a mark, and any other text as usual. */
+  static Grammar ifBegins(String mark, Grammar then, Grammar usual) {
+    return anyOf(List.of(spaces(literal(mark, then)), usual));
   }
 
   default boolean matches(String text) {
