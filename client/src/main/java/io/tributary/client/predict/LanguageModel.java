@@ -22,6 +22,7 @@ import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.tokens.TokenLimit;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -122,7 +124,7 @@ public final class LanguageModel implements AutoCloseable {
   /** A model that only continues texts may have no chat format. */
   private synchronized ChatEncoder encoder() {
     if (encoder == null) {
-      encoder = ChatEncoder.toTalk(config, tokenizerFile);
+      encoder = ChatEncoder.toTalk(config, tokenizerFile).within(limit());
     }
     return encoder;
   }
@@ -153,7 +155,11 @@ public final class LanguageModel implements AutoCloseable {
   }
 
   private Prepared ofText(Query query, String text) {
-    int[] tokens = hasEncoder() ? words.source(text) : words.prompt(text);
+    Function<String, int[]> encode = hasEncoder() ? words::source : words::prompt;
+    int[] tokens =
+        query.withinContext()
+            ? limit().encode(text, encode, ids -> ids.length)
+            : encode.apply(text);
     if (query.withinContext()) {
       requireFit(tokens, "");
     }
@@ -178,9 +184,13 @@ public final class LanguageModel implements AutoCloseable {
   private void requireFit(int[] tokens, String form) {
     if (tokens.length > positions()) {
       throw new TooLongException(
-          "the prompt has %d tokens%s but the model reads %d: shorten it"
-              .formatted(tokens.length, form, positions()));
+          "the prompt has %s%s but the model reads %d: shorten it"
+              .formatted(limit().describe(tokens.length), form, positions()));
     }
+  }
+
+  private TokenLimit limit() {
+    return new TokenLimit(positions());
   }
 
   private boolean hasEncoder() {

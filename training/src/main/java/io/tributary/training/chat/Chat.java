@@ -1,6 +1,7 @@
 package io.tributary.training.chat;
 
 import io.tributary.training.chat.Message.Role;
+import io.tributary.training.tokens.TokenLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,8 +64,8 @@ public final class Chat {
     int tokens = tokensWith(question);
     if (tokens > positions) {
       throw new IllegalArgumentException(
-          "the message has %d tokens in its chat format but the model reads %d: shorten it"
-              .formatted(tokens, positions));
+          "the message has %s in its chat format but the model reads %d: shorten it"
+              .formatted(new TokenLimit(positions).describe(tokens), positions));
     }
     return history.size() < before;
   }

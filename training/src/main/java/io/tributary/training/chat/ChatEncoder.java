@@ -12,7 +12,9 @@ import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
+import io.tributary.training.tokens.LocatedToken;
 import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.tokens.TokenLimit;
 import io.tributary.training.tokens.TokenizerFile;
 import java.nio.file.Path;
 import java.text.Normalizer;
@@ -49,6 +51,7 @@ public final class ChatEncoder implements AutoCloseable {
   private final Pattern special;
   private final Pattern ofTools;
   private String name = "this model";
+  private @Nullable TokenLimit limit;
   private byte @Nullable [][] spellings; // guarded by this
   private final Map<String, String> marked = new ConcurrentHashMap<>();
 
@@ -118,6 +121,12 @@ public final class ChatEncoder implements AutoCloseable {
     }
     ChatFiles files = ChatFiles.of(model, tokenizer);
     return of(model, files, () -> ChatFormats.toTalk(model, files));
+  }
+
+  /** From now on, tokenizes no more of a conversation than shows that it is too long. */
+  public ChatEncoder within(TokenLimit context) {
+    limit = context;
+    return this;
   }
 
   /** Opens that of a site's model. */
@@ -278,7 +287,13 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   private ChatTokens tokens(List<Piece> pieces) {
-    return new ChatTokens(pieces, tokenizer, this::marked, endOfTurn.getValue());
+    return new ChatTokens(pieces, this::encode, this::marked, endOfTurn.getValue());
+  }
+
+  private List<LocatedToken> encode(String text) {
+    return limit == null
+        ? tokenizer.encode(text)
+        : limit.encode(text, tokenizer::encode, List::size);
   }
 
   private String marked(Piece piece) {

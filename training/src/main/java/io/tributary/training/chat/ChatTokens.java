@@ -21,7 +21,7 @@ final class ChatTokens {
   /** Tokenizes pieces as one text; {@code mark} marks the special tokens that count in a piece. */
   ChatTokens(
       List<Piece> pieces,
-      MarkedTokenizer tokenizer,
+      Function<String, List<LocatedToken>> tokenizer,
       Function<Piece, String> mark,
       String endOfTurn) {
     StringBuilder all = new StringBuilder();
@@ -51,7 +51,7 @@ final class ChatTokens {
       }
     }
     marked = all.toString();
-    tokens = tokenizer.encode(marked);
+    tokens = tokenizer.apply(marked);
     for (int i = 0; i < tokens.size(); i++) {
       targets.set(i, !learned.get(tokens.get(i).start(), tokens.get(i).end()).isEmpty());
       calls.set(

@@ -127,9 +127,15 @@ public final class Continuation implements RunningBatch.Text {
 
   @Override
   public int next(float[] logits, int from) {
-    if (hasEnded()) {
+    try {
+      return hasEnded() ? DecodingEngine.IDLE : grow(logits, from);
+    } catch (RuntimeException | StackOverflowError e) { // the other texts of the step go on
+      result.completeExceptionally(e);
       return DecodingEngine.IDLE;
     }
+  }
+
+  private int grow(float[] logits, int from) {
     int token = Objects.requireNonNull(sampler).draw(logits, from, text.reader());
     if (token == TokenText.NO_TOKEN) {
       text.cutOff();

@@ -41,8 +41,25 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class DecodingLoop implements AutoCloseable {
 
-  /** Most texts that share a step. Others wait in their order. */
+  /** Once so many texts run, further ones wait if their call of {@link #start} has one running. */
   public static final int MAX_RUNNING = 64;
+
+  /** So many more calls get one text admitted, so that none waits for another's long answers. */
+  private static final int MAX_CALLS = 128;
+
+  /** The texts of one call that still wait. */
+  private static final class Call {
+    final Queue<Continuation> texts;
+    @Nullable Continuation admitted; // last
+
+    Call(List<Continuation> texts) {
+      this.texts = new ArrayDeque<>(texts);
+    }
+
+    int places() {
+      return admitted == null || admitted.hasEnded() ? MAX_RUNNING + MAX_CALLS : MAX_RUNNING;
+    }
+  }
 
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Daemons.named("language-model"));
@@ -52,7 +69,7 @@ public final class DecodingLoop implements AutoCloseable {
   private final int positions;
 
   // Only the thread uses these.
-  private final Queue<Continuation> waiting = new ArrayDeque<>();
+  private final Queue<Call> waiting = new ArrayDeque<>();
   private final List<Continuation> running = new ArrayList<>();
   private final KeptEngine forBeams;
   private @Nullable RunningBatch batch;
@@ -90,7 +107,7 @@ public final class DecodingLoop implements AutoCloseable {
         .forEach((_, alike) -> thread.execute(() -> search(alike)));
     thread.execute(() -> {
       boolean idle = running.isEmpty() && waiting.isEmpty();
-      waiting.addAll(drawn);
+      waiting.add(new Call(drawn));
       if (idle) {
         step();
       }
@@ -158,23 +175,30 @@ public final class DecodingLoop implements AutoCloseable {
   }
 
   private void admit() {
-    waiting.removeIf(Continuation::hasEnded);
-    while (!waiting.isEmpty() && running.size() < MAX_RUNNING) {
-      Continuation text = waiting.remove();
-      running.add(text);
-      if (batch == null) {
-        batch =
-            engines.equals(DecodingEngines.cached())
-                    && config instanceof TransformerConfig tuned
-                    && computesBase(tuned)
-                ? new PrefixCachedBatch(tuned, parameters)
-                : new RestartedBatch(config, parameters, positions, engines);
+    for (Call call : waiting) {
+      call.texts.removeIf(Continuation::hasEnded);
+      while (!call.texts.isEmpty() && running.size() < call.places()) {
+        call.admitted = call.texts.remove();
+        admit(call.admitted);
       }
-      try {
-        batch.add(text);
-      } catch (UserErrorException | IllegalArgumentException e) {
-        text.result().completeExceptionally(e);
-      }
+    }
+    waiting.removeIf(call -> call.texts.isEmpty());
+  }
+
+  private void admit(Continuation text) {
+    running.add(text);
+    if (batch == null) {
+      batch =
+          engines.equals(DecodingEngines.cached())
+                  && config instanceof TransformerConfig tuned
+                  && computesBase(tuned)
+              ? new PrefixCachedBatch(tuned, parameters)
+              : new RestartedBatch(config, parameters, positions, engines);
+    }
+    try {
+      batch.add(text);
+    } catch (UserErrorException | IllegalArgumentException e) {
+      text.result().completeExceptionally(e);
     }
   }
 
@@ -197,7 +221,8 @@ public final class DecodingLoop implements AutoCloseable {
       closed =
           CompletableFuture.runAsync(
               () -> {
-                Stream.concat(running.stream(), waiting.stream())
+                Stream.concat(
+                        running.stream(), waiting.stream().flatMap(call -> call.texts.stream()))
                     .forEach(text -> text.result().cancel(false));
                 closeBatch();
                 forBeams.close();

@@ -77,6 +77,7 @@ final class RestartedBatch implements RunningBatch {
     int before = next.size();
     while ((before == 0 || steps >= MIN_STEPS)
         && !waiting.isEmpty()
+        && next.size() < DecodingLoop.MAX_RUNNING
         && (next.isEmpty()
             || next.stream().mapToLong(Entry::length).sum() + waiting.element().length
                 <= maxPositions)) {

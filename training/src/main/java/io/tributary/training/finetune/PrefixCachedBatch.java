@@ -1,5 +1,7 @@
 package io.tributary.training.finetune;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.backend.BackendKind;
@@ -13,7 +15,11 @@ import io.tributary.training.pretrained.formats.StoredTypes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -23,6 +29,9 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>A text that has ended keeps its keys and values, until the room is needed. If the running
  * texts alone exceed the bound, the youngest give theirs up and wait. The oldest always goes on.
+ *
+ * <p>Neither long prompts nor short ones starve the others: the oldest prompt has half of each
+ * step's rows, and the rest goes to the texts that have least to compute.
  */
 @NullMarked
 public final class PrefixCachedBatch implements RunningBatch {
@@ -73,6 +82,18 @@ public final class PrefixCachedBatch implements RunningBatch {
 
     int availableFrom(Entry other) {
       return Math.min(sharedWith(other), other.cache.length);
+    }
+
+    /** The text that has computed most of this one's beginning. */
+    Entry bestSource() {
+      return Stream.concat(kept.stream(), running.stream())
+          .max(Comparator.comparingInt(this::availableFrom))
+          .orElseThrow();
+    }
+
+    /** Tokens to compute before its next logits. */
+    int work() {
+      return cache.length > 0 ? pending() : tokens.length - availableFrom(bestSource());
     }
 
     long room() {
@@ -176,10 +197,12 @@ public final class PrefixCachedBatch implements RunningBatch {
 
   private List<Entry> fitting() {
     List<Entry> fitting = new ArrayList<>();
+    long reserve = maxPositions / 8; // for short texts, even beside one that exceeds the bound
     long room = 0;
     for (Entry entry : running) {
-      room += entry.room();
-      if (fitting.isEmpty() || room <= maxPositions) {
+      long bound = entry.room() <= reserve ? maxPositions : maxPositions - reserve;
+      if (fitting.isEmpty() || room + entry.room() <= bound) {
+        room += Math.min(entry.room(), maxPositions - reserve);
         fitting.add(entry);
       } else if (entry.cache.length > 0) {
         entry.free();
@@ -193,29 +216,19 @@ public final class PrefixCachedBatch implements RunningBatch {
   }
 
   private void compute(List<Entry> fitting) {
-    List<Entry> ready = new ArrayList<>();
-    for (Entry entry : fitting) {
-      if (entry.cache.length > 0 || begin(entry, ready, roomOf(fitting))) {
-        ready.add(entry);
-      }
-    }
+    Map<Entry, Integer> shares = shareRows(fitting);
     while (!kept.isEmpty() && roomOf(fitting) + roomOf(kept) > maxPositions) {
       kept.remove(0).free();
     }
-    // A long prompt takes the rows that the growing answers leave.
-    ready.sort(Comparator.comparing(entry -> entry.pending() > 1));
+    List<Entry> ready = List.copyOf(shares.keySet());
     List<Sequence> pass = new ArrayList<>();
     int rows = 0;
-    for (int i = 0; i < Math.min(ready.size(), model.sizes().logitRows()); i++) {
-      Entry entry = ready.get(i);
+    for (Map.Entry<Entry, Integer> share : shares.entrySet()) {
+      Entry entry = share.getKey();
       int held = entry.cache.length;
-      int count = Math.min(entry.pending(), model.sizes().forwardRows() - rows);
-      if (count > 0) {
-        pass.add(
-            new Sequence(
-                i, Arrays.copyOfRange(entry.tokens, held, held + count), rows, held, entry.cache));
-        rows += count;
-      }
+      int[] tokens = Arrays.copyOfRange(entry.tokens, held, held + share.getValue());
+      pass.add(new Sequence(pass.size(), tokens, rows, held, entry.cache));
+      rows += tokens.length;
     }
     model.compute(
         pass,
@@ -226,17 +239,45 @@ public final class PrefixCachedBatch implements RunningBatch {
         });
   }
 
+  /** Returns the texts of the next pass, with their numbers of rows. */
+  private Map<Entry, Integer> shareRows(List<Entry> fitting) {
+    Map<Entry, Integer> work = fitting.stream().collect(toMap(entry -> entry, Entry::work));
+    Map<Entry, Integer> shares = new LinkedHashMap<>();
+    long room = roomOf(fitting);
+    int rows = model.sizes().generatingRows();
+    Optional<Entry> oldestPrompt =
+        fitting.stream().filter(entry -> entry.pending() > 1).findFirst();
+    if (oldestPrompt.isPresent()) {
+      rows -= grant(oldestPrompt.get(), rows / 2, shares, room);
+    }
+    for (Entry entry : fitting.stream().sorted(Comparator.comparing(work::get)).toList()) {
+      if (rows > 0 && shares.size() < model.sizes().logitRows()) {
+        rows -= grant(entry, rows, shares, room);
+      }
+    }
+    return shares;
+  }
+
+  /** Gives a text at most so many more rows, and returns how many it took. */
+  private int grant(Entry entry, int rows, Map<Entry, Integer> shares, long room) {
+    if (entry.cache.length == 0
+        && !shares.containsKey(entry)
+        && !begin(entry, shares.keySet(), room)) {
+      return 0;
+    }
+    int taken = Math.min(rows, entry.pending() - shares.getOrDefault(entry, 0));
+    shares.merge(entry, taken, Integer::sum);
+    return taken;
+  }
+
   /**
-   * Takes the longest beginning that is computed. Returns false if the text should wait, because an
-   * older one is about to compute a longer one.
+   * Takes the longest beginning that is computed. Returns false if the text should wait, because
+   * another is about to compute a longer one.
    */
-  private boolean begin(Entry entry, List<Entry> older, long roomOfRunning) {
-    Entry best =
-        Stream.concat(kept.stream(), running.stream())
-            .max(Comparator.comparingInt(entry::availableFrom))
-            .orElseThrow();
+  private boolean begin(Entry entry, Set<Entry> inPass, long roomOfRunning) {
+    Entry best = entry.bestSource();
     int available = entry.availableFrom(best);
-    if (older.stream().anyMatch(other -> entry.sharedWith(other) >= available + WORTH_SHARING)) {
+    if (inPass.stream().anyMatch(other -> entry.sharedWith(other) >= available + WORTH_SHARING)) {
       return false;
     }
     if (available < WORTH_SHARING) {

@@ -57,6 +57,11 @@ record StepSizes(TransformerConfig model, BackendKind backend) {
         : microBatchRows();
   }
 
+  /** The same for a step of generation, which a new question waits for. */
+  int generatingRows() {
+    return Math.min(forwardRows(), backend == BackendKind.CPU ? 2 * MIN_CPU_ROWS : MIN_ND4J_ROWS);
+  }
+
   /**
    * Most forward passes that run side by side. A language model's passes are large enough to split,
    * and each would need its own logits.

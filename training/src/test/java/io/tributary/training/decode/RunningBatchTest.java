@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Texts that come and go are held against an engine that computes each alone, without a cache. */
 class RunningBatchTest {
   private static TransformerConfig tuned;
+  private static TransformerConfig wide; // the same with 4,096 positions
   private static float[] weights;
 
   @BeforeAll
@@ -39,6 +40,11 @@ class RunningBatchTest {
     tuned =
         (TransformerConfig)
             JobFiles.fromYaml("{name: a, rounds: 1, model: {from: llama}}", directory, "a")
+                .modelConfig();
+    TinyCheckpoints.write("llama", directory.resolve("wide"), 4_096);
+    wide =
+        (TransformerConfig)
+            JobFiles.fromYaml("{name: a, rounds: 1, model: {from: wide}}", directory, "a")
                 .modelConfig();
     weights = TinyCheckpoints.shaken(tuned.layout(), 3);
   }
@@ -159,6 +165,68 @@ class RunningBatchTest {
     try (RunningBatch batch =
         new RestartedBatch(config, parameters, 24, DecodingEngines.cached())) {
       play(config, parameters, batch, Long.MAX_VALUE);
+    }
+  }
+
+  private static Scripted asking(int[] prompt) {
+    return new Scripted(prompt, new int[1], wide.vocabularySize());
+  }
+
+  /** The smaller cache holds not even one of the long prompts. */
+  @ParameterizedTest
+  @ValueSource(ints = {1_500, 100_000})
+  void aShortQuestionTakesOneStepBesideLongPrompts(int maxPositions) {
+    SplittableRandom random = new SplittableRandom(3);
+    List<Scripted> texts = new ArrayList<>();
+    try (RunningBatch batch = new PrefixCachedBatch(wide, weights, maxPositions)) {
+      IntStream.range(0, 3).forEach(i -> texts.add(asking(tokens(random, 1_600))));
+      texts.forEach(batch::add);
+      batch.step();
+      // It begins like a prompt whose turn has not come.
+      Scripted question =
+          asking(joined(Arrays.copyOf(texts.getLast().prompt, 20), tokens(random, 10)));
+      batch.add(question);
+      batch.step();
+      assertThat(question.hasEnded()).isTrue();
+      assertThat(texts).noneMatch(Scripted::hasEnded);
+      texts.add(question);
+      IntStream.range(0, 11).forEach(step -> batch.step());
+    }
+    try (DecodingEngine alone = DecodingEngines.cached().open(wide, weights, 1)) {
+      for (Scripted text : texts) {
+        assertThat(text.logits.getFirst())
+            .containsExactly(alone.prefill(new int[][] {text.prompt}), within(1e-3f));
+      }
+    }
+  }
+
+  @Test
+  void aLongPromptHasHalfOfEachStepInAFloodOfShortOnes() {
+    SplittableRandom random = new SplittableRandom(4);
+    Scripted document = asking(tokens(random, 4 * 256));
+    try (RunningBatch batch = new PrefixCachedBatch(wide, weights)) {
+      batch.add(document);
+      for (int step = 0; step < 4; step++) {
+        assertThat(document.hasEnded()).isFalse();
+        IntStream.range(0, 30).forEach(i -> batch.add(asking(tokens(random, 20))));
+        batch.step();
+      }
+      assertThat(document.hasEnded()).isTrue();
+    }
+  }
+
+  @Test
+  void theNextTurnOfALongTalkIsAShortQuestion() {
+    SplittableRandom random = new SplittableRandom(5);
+    Scripted talk = asking(tokens(random, 1_500));
+    try (RunningBatch batch = new PrefixCachedBatch(wide, weights)) {
+      batch.add(talk);
+      IntStream.range(0, 3).forEach(step -> batch.step());
+      Scripted nextTurn = asking(joined(talk.prompt, tokens(random, 10)));
+      List.of(asking(tokens(random, 1_000)), asking(tokens(random, 1_000)), nextTurn)
+          .forEach(batch::add);
+      batch.step();
+      assertThat(nextTurn.hasEnded()).isTrue();
     }
   }
 

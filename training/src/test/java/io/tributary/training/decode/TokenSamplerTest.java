@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.decode.TokenChoice.SamplingSettings;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -15,6 +16,8 @@ import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TokenSamplerTest {
   private static final Offset<Double> CLOSE = Offset.offset(1e-6);
@@ -101,6 +104,54 @@ class TokenSamplerTest {
               sampler.draw(logits, 0, FREE)
             })
         .containsExactly(1, 0, 2);
+  }
+
+  @Test
+  void minPKeepsTheTokensThatHaveAShareOfTheLikeliest() {
+    assertThat(sampler(new SamplingSettings(1, 4, 1, 0.3, 1, 0, 0, 0), 4).probabilities(LOGITS, 1))
+        .containsExactly(new double[] {0, 0, 4 / 12.0, 8 / 12.0}, CLOSE);
+    // The temperature comes first: 1, 4, 16, 64.
+    assertThat(sampler(new SamplingSettings(.5, 4, 1, 0.3, 1, 0, 0, 0), 4).probabilities(LOGITS, 1))
+        .containsExactly(0, 0, 0, 1);
+  }
+
+  @Test
+  void presenceAndFrequencyCountTheDrawnTokensButNotThePrompt() {
+    SamplingSettings settings = new SamplingSettings(0, 2, 1, 0, 1, 1.5, 1, 0);
+    TokenSampler sampler = new TokenSampler(settings, new int[] {0, 0}, 2, new CounterRandom(1, 1));
+    // Token 0 has 4, 1.5, 0.5, -0.5 and -1.5. Token 1 has 1 and -1.5.
+    assertThat(IntStream.range(0, 6).map(i -> sampler.draw(new float[] {4, 1}, 0, FREE)))
+        .containsExactly(0, 0, 1, 0, 0, 0);
+  }
+
+  private record Without(int forbidden) implements TokenText.Reader {
+    @Override
+    public boolean allows(int token) {
+      return token != forbidden;
+    }
+
+    @Override
+    public byte[] next(int token) {
+      return new byte[0];
+    }
+
+    @Override
+    public TokenText.Reader copy() {
+      return this;
+    }
+  }
+
+  /** Without the likeliest token, the weights are 1, 2 and 4. */
+  @ParameterizedTest
+  @CsvSource({"4, 1, 0, 1", "2, 1, 0, 0", "4, 0.8, 0, 0", "4, 1, 0.3, 0"})
+  void aMaskComesBeforeEveryCut(int topK, double topP, double minP, int weightOfFirst) {
+    TokenSampler sampler = sampler(new SamplingSettings(1, topK, topP, minP, 1, 0, 0, 0), 4);
+    double[] weights = new double[4];
+    for (int i = 0; i < 20_000; i++) {
+      weights[sampler.draw(LOGITS, 1, new Without(3))] += (6 + weightOfFirst) / 20_000.0;
+    }
+    assertThat(weights).containsExactly(new double[] {weightOfFirst, 2, 4, 0}, Offset.offset(0.1));
+    assertThat(weights[3]).isZero();
   }
 
   @Test
@@ -193,6 +244,12 @@ class TokenSamplerTest {
         .hasMessageContaining("top-p is 1.1");
     assertThatThrownBy(() -> new SamplingSettings(1, 1, 1, 0.5, 0))
         .hasMessageContaining("repetition-penalty is 0.5");
+    assertThatThrownBy(() -> new SamplingSettings(1, 1, 1, 1.5, 1, 0, 0, 0))
+        .hasMessageContaining("min-p is 1.5");
+    assertThatThrownBy(() -> new SamplingSettings(1, 1, 1, 0, 1, -3, 0, 0))
+        .hasMessageContaining("presence-penalty is -3.0");
+    assertThatThrownBy(() -> new SamplingSettings(1, 1, 1, 0, 1, 0, 3, 0))
+        .hasMessageContaining("frequency-penalty is 3.0");
     assertThatThrownBy(() -> new SamplingSettings(Double.NaN, 1, 1, 1, 0))
         .hasMessageContaining("temperature is NaN");
   }

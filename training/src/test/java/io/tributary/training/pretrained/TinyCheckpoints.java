@@ -25,7 +25,12 @@ public final class TinyCheckpoints {
 
   /** Writes one of the family {@code bert}, {@code gpt2} or {@code llama}, with 160 positions. */
   public static Path write(String family, Path directory) throws IOException {
-    TransformerBuilder model = new TransformerConfig(256, 16, 2, 4, 24, 160).edit();
+    return write(family, directory, 160);
+  }
+
+  /** The same with so many positions. */
+  public static Path write(String family, Path directory, int positions) throws IOException {
+    TransformerBuilder model = new TransformerConfig(256, 16, 2, 4, 24, positions).edit();
     if (family.equals("bert")) {
       model
           .stack(Stack.ENCODER)
