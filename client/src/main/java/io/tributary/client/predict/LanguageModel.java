@@ -176,7 +176,8 @@ public final class LanguageModel implements AutoCloseable {
       throw new IllegalArgumentException(
           "there is nothing to answer: end the conversation with a user's message or a tool's result");
     }
-    ChatPrompt prompt = new ChatPrompt(encoder(), words, messages, thinks, query.rules());
+    boolean thinksNow = query.thinks() == null ? thinks : query.thinks() && canThink();
+    ChatPrompt prompt = new ChatPrompt(encoder(), words, messages, thinksNow, query.rules());
     requireFit(prompt.prompt(""), " in its chat format");
     return new Prepared(query, prompt, prompt.prompt(""), prompt.unbound().orElse(""));
   }
