@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -155,7 +156,8 @@ class AnalysisResultsTest extends ExampleFederation {
     change("j.yaml", "cells: pooled", "least-cell: 1");
     JsonNode whole = json(simulation + "2").at("/analysis/findings");
     assertThat(thinned.findValues("median")).hasSize(2).isEqualTo(whole.findValues("median"));
-    assertThat(thinned.get("logRank")).isNotEmpty().isEqualTo(whole.get("logRank"));
+    assertThat(thinned.at("/logRank/statistic").asText())
+        .isEqualTo(String.format(Locale.ROOT, "%.4g", whole.at("/logRank/statistic").asDouble()));
     assertThat(directory.resolve("run2/report.html")).content().contains("band second");
     change("j.yaml", "least-cell: 1", "");
     assertThat(run(0, simulation + "3"))

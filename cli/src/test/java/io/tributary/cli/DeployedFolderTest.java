@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.client.predict.AskedModel;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
@@ -13,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,6 +65,33 @@ class DeployedFolderTest extends ExampleFederation {
     return said;
   }
 
+  @Test
+  void aRegressionNamesItsSitesOnlyIfAsked() throws IOException {
+    Workspace here = new Workspace(directory);
+    here.write(
+        "t.csv",
+        IntStream.range(0, 60)
+            .mapToObj(i -> "%s,%d,%d".formatted(i % 2 == 0 ? "aachen" : "bonn", i, i % 7))
+            .collect(Collectors.joining("\n", "site,x,y\n", "\n")));
+    for (boolean effects : new boolean[] {false, true}) {
+      here.write(
+          "job.yaml",
+          "{name: a, round: {cohort: 2}, analysis: {method: linear, outcome: y, covariates: [x], sites: [aachen, bonn], site-effects: %s}}"
+              .formatted(effects));
+      run(0, "simulate --job ~job.yaml --data ~t.csv --site-column site --out ~" + effects);
+    }
+    deploy("false", "~t.csv");
+    String export = "model export --format tributary --model ";
+    run(0, export + "~false --out ~plain");
+    float[] state = AskedModel.at(directory.resolve("plain")).weights().get();
+    assertThat(AnalysisState.of(state).header().toString()).doesNotContain("aachen");
+    assertThat(run(0, "model show --model ~plain")).contains("site-2").doesNotContain("bonn");
+
+    assertThat(run(2, export + "~true --out ~named")).contains("add --name-sites");
+    run(0, export + "~true --out ~named --name-sites");
+    assertThat(run(0, "model show --model ~named")).contains("site=bonn");
+  }
+
   @ParameterizedTest
   @Tag("slow")
   @Tag("heavy")
@@ -96,7 +126,7 @@ class DeployedFolderTest extends ExampleFederation {
         directory.resolve("job.yaml"),
         "{name: a, analysis: {method: trees, outcome: {name: label, values: [a, b, c]}, covariates: [x], trees: {count: 2}}, round: {cohort: 1}}");
     run(0, "simulate --job ~job.yaml --data ~all.csv --sites 1 --out ~run");
-    assertThat(deploy("run", "~all.csv")).contains("names of its sites");
+    deploy("run", "~all.csv");
 
     Process export =
         new ProcessBuilder(

@@ -104,5 +104,7 @@ class LabelLinkTest {
     here.run(0, "simulate --job ~j.yaml --data ~t.csv --sites 3 --out ~run");
     assertThat(here.run(0, "predict --model ~run --data ~new.csv"))
         .containsPattern("(?m),0(\\.0+)?,\\s*$");
+    assertThat(here.run(2, "model export --model ~run --format xgboost --out ~trees.json"))
+        .contains("which XGBoost cannot do");
   }
 }

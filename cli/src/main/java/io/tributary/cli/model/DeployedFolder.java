@@ -1,6 +1,7 @@
 package io.tributary.cli.model;
 
 import io.tributary.client.predict.AskedModel;
+import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
@@ -18,6 +19,7 @@ import io.tributary.training.tokens.TokenizerFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,14 @@ final class DeployedFolder {
   private void fill(ModelDirectory folder, boolean nameSites) throws IOException {
     ModelDescription from = model.description();
     float[] weights = model.weights().get();
+    if (!nameSites && AnalysisState.isOne(from.config())) {
+      AnalysisState state = AnalysisState.of(weights);
+      Require.that(
+          !state.header().plan().rules().showsSites(),
+          "with site-effects, the model predicts by the names of its sites: add --name-sites");
+      // The description fixes the length, and a state ends with zeros.
+      weights = Arrays.copyOf(state.withoutSiteNames().weights(), weights.length);
+    }
     ModelDirectory.write(folder.unsealedFile("new"), weights);
     String digest = folder.seal(folder.unsealedFile("new"), weights.length);
 

@@ -4,7 +4,6 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.client.predict.AskedModel;
-import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.Objective;
@@ -158,11 +157,6 @@ final class ModelExportCommand extends Verb {
               NewTarget.requireFreeDirectory(out);
               return new DeployedFolder(directory, tokenizer).write(out, nameSites);
             });
-    if (!nameSites && AnalysisState.isOne(folder.description().config())) {
-      err()
-          .println(
-              "warning: the folder holds the whole result of the analysis, with the names of its sites");
-    }
     return report(folder, null, start);
   }
 

@@ -114,6 +114,14 @@ public interface Analysis<S> {
   /** The coordinator's step, from the sums of all these sites. */
   Progress<S> next(S state, int round, List<String> sites, SumReader sums);
 
+  /**
+   * The same step as releases up to 0.5.0 took it, which withheld less. It only serves to replay
+   * their logs.
+   */
+  default Progress<S> nextUnscreened(S state, int round, List<String> sites, SumReader sums) {
+    return next(state, round, sites, sums);
+  }
+
   /** What a state that is {@link Done} says. */
   Findings findings(S state, List<String> sites);
 

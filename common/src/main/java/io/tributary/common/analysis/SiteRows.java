@@ -15,6 +15,9 @@ import java.util.stream.Stream;
  * for a missing value.
  */
 public final class SiteRows {
+  /** The patient of every row in a table that does not tell its persons apart. */
+  public static final long NO_ID = 0;
+
   private final List<String> names;
   private final List<double[]> columns;
   private final long[] patients; // empty unless they decide the validation set

@@ -147,12 +147,19 @@ public record JobSpec(
     }
     if (analysis != null || objective == Objective.ANALYSIS) {
       AnalysisJob derived = new AnalysisJob(analysis, round, privacy, seed, model);
+      // A stored job names its model, and keeps the validation set that it began with.
+      boolean byPatient =
+          analysis.trees() != null
+              && ((model == null && analysis.trees().validationColumn() == null)
+                  || (data != null && data.patientIds() != null));
       rounds = derived.rounds(rounds, model);
       model = derived.model(model);
       objective = AnalysisJob.fixed("objective", objective, Objective.ANALYSIS);
-      boolean byPatient = analysis.trees() != null && data != null && data.patientIds() != null;
       data =
-          AnalysisJob.fixed("data", data, Kinds.with(DataRules.DEFAULT, "patient-ids", byPatient));
+          AnalysisJob.fixed(
+              "data",
+              DataRules.DEFAULT.equals(data) ? null : data,
+              Kinds.with(DataRules.DEFAULT, "patient-ids", byPatient));
       local = AnalysisJob.fixed("local", local, AnalysisJob.LOCAL);
       update = AnalysisJob.fixed("update", update, AnalysisJob.UPDATE);
       aggregation = AnalysisJob.fixed("aggregation", aggregation, AggregationRules.UNBOUNDED);

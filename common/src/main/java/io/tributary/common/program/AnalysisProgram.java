@@ -18,8 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** An exact analysis. Its state takes the place of a model, and each round adds the sites' sums. */
-public record AnalysisProgram(JobSpec job) implements RoundProgram {
+/**
+ * An exact analysis. Its state takes the place of a model, and each round adds the sites' sums.
+ *
+ * @param screened false only to replay a round of a release that withheld less
+ */
+public record AnalysisProgram(JobSpec job, boolean screened) implements RoundProgram {
   @Override
   public boolean has(Trait trait) {
     return false;
@@ -75,7 +79,7 @@ public record AnalysisProgram(JobSpec job) implements RoundProgram {
     }
     float[] weights =
         before
-            .after(new SumFormat(maxSites()).join(uploads.total().orElseThrow().sums()))
+            .after(new SumFormat(maxSites()).join(uploads.total().orElseThrow().sums()), screened)
             .weights();
     ModelDirectory.write(model, weights);
     return new Written(FloatFile.checksum(0, weights, 0, weights.length), 0);

@@ -30,7 +30,7 @@ public sealed interface RoundProgram
 
   private static RoundProgram ofMethod(JobSpec job) {
     return switch (job.method()) {
-      case ANALYSIS -> new AnalysisProgram(job);
+      case ANALYSIS -> new AnalysisProgram(job, true);
       case LOCAL_STEPS, BALANCED_ROUNDS -> new TrainingProgram(job);
       case JOINT_STEPS -> new JointStepProgram(job);
       case SOLVED_HEAD -> new SolvingProgram(job);

@@ -43,11 +43,18 @@ public final class SummedRows {
 
   /** The last state. */
   public static AnalysisState run(AnalysisPlan plan, List<double[]> rows) throws IOException {
-    return run(plan, Analyses.of(plan), sites(plan, rows));
+    return run(plan, rows, true);
+  }
+
+  /** The same, or as releases up to 0.5.0 computed it. */
+  public static AnalysisState run(AnalysisPlan plan, List<double[]> rows, boolean screened)
+      throws IOException {
+    return run(plan, Analyses.of(plan), sites(plan, rows), screened);
   }
 
   private static <S> AnalysisState run(
-      AnalysisPlan plan, Analysis<S> analysis, List<SiteRows> sites) throws IOException {
+      AnalysisPlan plan, Analysis<S> analysis, List<SiteRows> sites, boolean screened)
+      throws IOException {
     AnalysisState state =
         AnalysisState.first(plan, IntStream.range(0, sites.size()).mapToObj(i -> "s" + i).toList());
     for (int round = 1; !state.header().ended(); round++) {
@@ -57,7 +64,7 @@ public final class SummedRows {
         analysis.at(sites.get(place)).answer(state.own(analysis), round, place, answer);
         Arrays.setAll(sums, i -> sums[i] + answer.words()[i]);
       }
-      state = AnalysisState.of(state.after(sums).weights());
+      state = AnalysisState.of(state.after(sums, screened).weights());
     }
     return state;
   }

@@ -9,7 +9,6 @@ import io.tributary.common.store.NewTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import org.slf4j.LoggerFactory;
 
 /** The export of boosted trees. Only the weights tell which analysis a model is. */
 final class XgboostFile implements ModelExport.Plan {
@@ -37,10 +36,9 @@ final class XgboostFile implements ModelExport.Plan {
     if (!(AnalysisState.of(weights).model().orElse(null) instanceof Ensemble trees)) {
       throw noTrees();
     }
-    if (trees.cutsAtZero()) {
-      LoggerFactory.getLogger(XgboostFile.class)
-          .warn(
-              "XGBoost cannot keep predictions from being negative: take the larger of its answer and 0.");
+    if (trees.mayCutAtZero()) {
+      throw UserErrorException.usage(
+          "these trees answer 0 in place of a negative number, which XGBoost cannot do: take --format tributary, or run the job without analysis.trees.non-negative, which grows the same trees");
     }
     byte[] json = new XgboostJson(trees).bytes(metadata);
     NewTarget.file(out, file -> file.write(json));

@@ -4,6 +4,7 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.Records;
 import io.tributary.client.data.files.DataErrors;
 import io.tributary.client.data.tables.ColumnFindings.CellNote;
+import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.wire.SiteCheck;
 import java.util.ArrayList;
@@ -134,9 +135,12 @@ public final class TableColumns {
     return rows;
   }
 
-  /** Returns a number for each row, which the rows of one patient share. */
+  /** Returns a number for each row, which the rows of one patient share, if the table has ids. */
   public long[] patients() {
-    return IntStream.of(rows).mapToLong(exact::patient).toArray();
+    boolean hasIds = IntStream.of(rows).anyMatch(row -> exact.patient(row) != row + 1L);
+    return IntStream.of(rows)
+        .mapToLong(row -> hasIds ? exact.patient(row) : SiteRows.NO_ID)
+        .toArray();
   }
 
   /** How the analysis reads the table. */

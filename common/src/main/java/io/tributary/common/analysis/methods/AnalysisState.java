@@ -9,6 +9,7 @@ import io.tributary.common.analysis.result.AnalysisResult;
 import io.tributary.common.analysis.result.Findings;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.ModelConfig;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,6 +140,19 @@ public final class AnalysisState {
     return weights;
   }
 
+  /** The same state with numbers in place of the sites' names. */
+  public AnalysisState withoutSiteNames() {
+    AnalysisPlan plan = header.plan();
+    return new AnalysisState(
+        new Header(
+            Kinds.with(plan, "rules", Kinds.with(plan.rules(), "sites", null)),
+            IntStream.rangeClosed(1, header.sites().size()).mapToObj(i -> "site-" + i).toList(),
+            header.round(),
+            header.ended(),
+            header.failure()),
+        own);
+  }
+
   /** Plan, sites and round, and whether it has ended. */
   public Header header() {
     return header;
@@ -150,12 +165,21 @@ public final class AnalysisState {
 
   /** The state after the next round, which had these sums. */
   public AnalysisState after(long[] sums) throws IOException {
-    return after(Analyses.of(header.plan()), new SumReader(sums));
+    return after(sums, true);
   }
 
-  private <S> AnalysisState after(Analysis<S> analysis, SumReader sums) throws IOException {
+  /** The same, or if it is not screened by {@link Analysis#nextUnscreened}. */
+  public AnalysisState after(long[] sums, boolean screened) throws IOException {
+    return after(Analyses.of(header.plan()), new SumReader(sums), screened);
+  }
+
+  private <S> AnalysisState after(Analysis<S> analysis, SumReader sums, boolean screened)
+      throws IOException {
     int round = header.round() + 1;
-    Analysis.Progress<S> progress = analysis.next(own(analysis), round, header.sites(), sums);
+    Analysis.Progress<S> progress =
+        screened
+            ? analysis.next(own(analysis), round, header.sites(), sums)
+            : analysis.nextUnscreened(own(analysis), round, header.sites(), sums);
     if (progress instanceof Analysis.Done<S> done) {
       return following(true, null, analysis.codec().encode(done.state()));
     }

@@ -62,6 +62,11 @@ record Newton(
         null);
   }
 
+  /** Asks for the plain derivatives, which a site gives once there is a trail. */
+  Newton withoutFirstStep() {
+    return new Newton(terms, beta, basis, new Trail(0, 0, beta, 0, 0, 0));
+  }
+
   /** The next coefficients, the estimates, or why there are none. */
   Progress<Newton> next(
       Derivatives here, Method method, long rows, List<Predictor> names, boolean lastRound) {

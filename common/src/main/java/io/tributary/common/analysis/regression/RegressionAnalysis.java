@@ -138,10 +138,21 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
   @Override
   public Progress<RegressionState> next(
       RegressionState state, int round, List<String> sites, SumReader sums) {
+    return step(state, round, sites, sums, true);
+  }
+
+  @Override
+  public Progress<RegressionState> nextUnscreened(
+      RegressionState state, int round, List<String> sites, SumReader sums) {
+    return step(state, round, sites, sums, false);
+  }
+
+  private Progress<RegressionState> step(
+      RegressionState state, int round, List<String> sites, SumReader sums, boolean screened) {
     Census census = state.census();
     Newton newton = state.newton();
     if (census == null || newton == null) {
-      return counted(sums);
+      return counted(sums, screened);
     }
     List<Predictor> predictors = Predictor.all(plan.rules(), sites);
     if (state.hazards() != null) {
@@ -162,6 +173,16 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
         round == 2 && !plan.masked()
             ? sites.stream().map(any -> SiteFacts.read(plan, sums)).toList()
             : state.sites();
+    // A Poisson job that an earlier release began has asked for its first step here.
+    boolean isPoisson = method == AnalysisRules.Method.POISSON;
+    if (screened && round == 2 && (!isPoisson || newton.trail() != null)) {
+      Optional<String> failure = tables(census).failure(here);
+      if (failure.isPresent()) {
+        return new Failed<>(failure.get());
+      } else if (isPoisson) {
+        return new Next<>(new RegressionState(census, start(census), facts, null));
+      }
+    }
     Progress<RegressionState> step =
         newton
             .next(here, method, census.rows().used(), predictors, round == MOST_ROUNDS)
@@ -171,12 +192,19 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
     }
     return testsHazards()
         ? new Next<>(new RegressionState(census, fit.newton(), facts, new HazardsTest(null)))
-        : CrudeCells.failure(plan, fit, sites)
-            .<Progress<RegressionState>>map(Failed::new)
-            .orElse(step);
+        : step;
   }
 
-  private Progress<RegressionState> counted(SumReader sums) {
+  private Newton start(Census census) {
+    return Newton.start(census.fitted(plan), census.nullIntercept(plan.rules().method()));
+  }
+
+  private CrossTables tables(Census census) {
+    return new CrossTables(
+        plan.rules(), census, census.fitted(plan).stream().map(Predictor.all(plan)::get).toList());
+  }
+
+  private Progress<RegressionState> counted(SumReader sums, boolean screened) {
     Census census = Census.read(plan, sums);
     Optional<String> obstacle =
         Verdict.pooledFailure(
@@ -184,14 +212,16 @@ public final class RegressionAnalysis implements Analysis<RegressionState> {
                     ? RegressionRules.pooled(plan, census.rows().used(), sums)
                     : List.of())
             .or(() -> census.obstacle(plan.rules()));
-    return obstacle.isPresent()
-        ? new Failed<>(obstacle.get())
-        : new Next<>(
-            new RegressionState(
-                census,
-                Newton.start(census.fitted(plan), census.nullIntercept(plan.rules().method())),
-                List.of(),
-                null));
+    if (obstacle.isPresent()) {
+      return new Failed<>(obstacle.get());
+    }
+    // The sums of Poisson's first step hold no counts, so its tables take a round of their own.
+    boolean countsFirst =
+        screened
+            && plan.rules().method() == AnalysisRules.Method.POISSON
+            && !tables(census).isEmpty();
+    Newton first = countsFirst ? start(census).withoutFirstStep() : start(census);
+    return new Next<>(new RegressionState(census, first, List.of(), null));
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Figure;
 import io.tributary.common.page.Sheet.Section;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -136,6 +137,13 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
             .toList());
   }
 
+  /** Zeros must not pass for digits of a rounded estimate. */
+  private static Figure estimate(Curve curve, @Nullable Double value) {
+    return value != null && curve.thinned() && BigDecimal.valueOf(value).precision() < 4
+        ? Figures.exact(value)
+        : figure(value);
+  }
+
   private Section lifeTable() {
     List<List<Object>> rows = new ArrayList<>();
     for (Curve curve : found.curves()) {
@@ -147,10 +155,10 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
                 Figures.count(point.atRisk()),
                 point.events(),
                 Figures.count(point.censored()),
-                point.survival() == null ? Figures.WITHHELD : figure(point.survival()),
-                figure(point.standardError()),
-                figure(point.lower()),
-                figure(point.upper())));
+                point.survival() == null ? Figures.WITHHELD : estimate(curve, point.survival()),
+                estimate(curve, point.standardError()),
+                estimate(curve, point.lower()),
+                estimate(curve, point.upper())));
       }
     }
     return new Sheet.Table(
@@ -179,7 +187,7 @@ record SurvivalView(AnalysisRules rules, SurvivalCurves found) implements Findin
                 Figures.exact(rules.grid().step()),
                 Figures.exact(rules.grid().end()))
         + (found.leastCell() > 1
-            ? " Figures that would show a count of fewer than %s records were withheld; none was altered."
+            ? " Figures that would show a count of fewer than %s records were withheld."
                 .formatted(found.leastCell())
             : "")
         + (found.times().isEmpty() ? " That left no estimate of survival to report." : "")

@@ -222,7 +222,7 @@ record TreesView(AnalysisRules rules, BoostedTrees found) implements FindingsVie
             trees.maxBins(),
             found.validationRows(),
             trees.validationColumn() == null
-                ? "a hash of their covariates, or with data.patient-ids of their person"
+                ? "a hash of their person or of their values"
                 : "the column " + trees.validationColumn(),
             found.tuning() == null
                 ? ""

@@ -29,7 +29,8 @@ public record SurvivalCurves(
    * @param expected events under the log-rank test's hypothesis; null if withheld
    * @param median null if it is not reached or withheld, as are the ends of its interval
    * @param medianWithheld whether such a null means withheld
-   * @param thinned whether times between the points are left out, so that the curve may fall there
+   * @param thinned whether times between the points are left out, so that the curve may fall there.
+   *     Its estimates are then rounded
    * @param numbersAtRisk at a few round times, which are the same for all curves
    */
   public record Curve(

@@ -172,6 +172,17 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
 
   @Override
   public Progress<State> next(State state, int round, List<String> sites, SumReader sums) {
+    return nextUnscreened(state, round, sites, sums)
+        .map(next ->
+            next.shown() == null || format == AnalysisFormat.V2
+                ? next
+                : new State(
+                    next.counted(), next.rows(), Rounding.of(next.shown()), next.stratified()));
+  }
+
+  @Override
+  public Progress<State> nextUnscreened(
+      State state, int round, List<String> sites, SumReader sums) {
     Integer counted = state.counted();
     if (counted == null) {
       long agreed =

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
  * round is fixed by its number, so a candidate that has stopped sends zeros.
  *
  * <p>Every word is a sum of integers that each depend on one row, so the trees are the same however
- * the rows are split among sites.
+ * the training rows are split among sites.
  */
 public final class Boosting implements Analysis<TreeState> {
   private final TreePlan plan;

@@ -44,11 +44,22 @@ public final class Ensemble implements FittedModel {
     }
     double[] margins = state.totals().margins();
     add(trees(), values, margins);
-    return cutsAtZero() ? new double[] {Math.max(0, margins[0])} : plan.loss.prediction(margins);
+    return plan.cutsAtZero()
+        ? new double[] {Math.max(0, margins[0])}
+        : plan.loss.prediction(margins);
   }
 
-  public boolean cutsAtZero() {
-    return plan.loss == TreeLoss.SQUARED && plan.rules.trees().nonNegative() != null;
+  /** Whether a prediction may be 0 where the sum of the trees is negative. */
+  public boolean mayCutAtZero() {
+    return plan.cutsAtZero()
+        && base().getFirst() + trees.stream().mapToDouble(Ensemble::lowestLeaf).sum() < 0;
+  }
+
+  private static double lowestLeaf(TreeNode node) {
+    TreeNode.Split split = node.split();
+    return split == null
+        ? node.value()
+        : Math.min(lowestLeaf(split.left()), lowestLeaf(split.right()));
   }
 
   /** Adds the trees of whole iterations. */

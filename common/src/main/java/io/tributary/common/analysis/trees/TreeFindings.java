@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
@@ -14,12 +13,6 @@ import java.util.stream.IntStream;
 record TreeFindings(TreePlan plan, TreeState state) {
   /** A loss that is so many times another is worth a warning. */
   private static final double NOTABLE = 1.02;
-
-  /**
-   * A validation set that misses its size by so many standard deviations is no sample of single
-   * rows.
-   */
-  private static final double SURPRISING = 4;
 
   BoostedTrees all() {
     TreeTotals totals = state.totals();
@@ -42,10 +35,6 @@ record TreeFindings(TreePlan plan, TreeState state) {
     if (importance.stream().allMatch(each -> each.splits() == 0)) {
       warnings.add(
           "no tree has a split, so all rows get the same prediction: see analysis.least-cell, and min-child-weight and gamma under analysis.trees");
-    }
-    if (holdsOutGroups()) {
-      warnings.add(
-          "many rows have equal covariates, and these are held out together, which distorts trees and scores: choose the rows by analysis.trees.validation-column");
     }
     if (state.validation() == null) {
       warnings.add(
@@ -101,25 +90,6 @@ record TreeFindings(TreePlan plan, TreeState state) {
                 plan.rules.covariates().get(c).name(), splits[c], gains[c] / all))
         .sorted(Comparator.comparingDouble(BoostedTrees.Importance::gainShare).reversed())
         .toList();
-  }
-
-  private boolean holdsOutGroups() {
-    double share = Objects.requireNonNullElse(plan.trees.validation(), 0.0);
-    double rows = (double) state.totals().rows().used();
-    double quantiles =
-        Math.min(plan.trees.maxBins(), (double) state.totals().training() / plan.rules.cellBound());
-    double patterns = 1;
-    for (int c = 0; c < plan.columns; c++) {
-      int bins = state.cuts().get(c).size() + 1;
-      patterns *=
-          plan.isCategory(c)
-              ? plan.missingBin(c) - plan.firstBin(c)
-              : 2 * bins > quantiles ? rows : bins;
-    }
-    return share > 0
-        && (2 * patterns < rows
-            || Math.abs(state.totals().validation() - share * rows)
-                > SURPRISING * Math.sqrt(rows * share * (1 - share)));
   }
 
   private Optional<String> convergence(Candidate chosen, int count, boolean tuned) {

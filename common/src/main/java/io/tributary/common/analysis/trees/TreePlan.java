@@ -76,6 +76,10 @@ final class TreePlan {
     return trees.tune() != null;
   }
 
+  boolean cutsAtZero() {
+    return loss == TreeLoss.SQUARED && trees.nonNegative() != null;
+  }
+
   boolean isCategory(int column) {
     return rules.covariates().get(column).values() != null;
   }

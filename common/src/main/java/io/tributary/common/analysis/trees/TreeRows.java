@@ -45,17 +45,34 @@ final class TreeRows {
   }
 
   /**
-   * For each row 1 if it is held out, 0 if not, NaN if the job's column does not say. Neither its
-   * site nor its place has a part in that.
+   * For each row 1 if it is held out, 0 if not, NaN if the job's column does not say. Its place in
+   * the table has no part in that.
    */
   static double[] heldOut(TreePlan plan, SiteRows all) {
     if (plan.trees.validationColumn() != null) {
       return all.column(plan.trees.validationColumn());
     }
-    return LongStream.of(all.patients().length > 0 ? all.patients() : hashes(plan, all))
+    return LongStream.of(drawnBy(plan, all))
         .mapToDouble(hash ->
             new CounterRandom(plan.seed, hash).nextDouble() < plan.trees.validation() ? 1 : 0)
         .toArray();
+  }
+
+  private static long[] drawnBy(TreePlan plan, SiteRows all) {
+    long[] patients = all.patients();
+    if (LongStream.of(patients).anyMatch(patient -> patient != SiteRows.NO_ID)) {
+      return patients;
+    }
+    long[] hashes = hashes(plan, all);
+    // Equal rows are different persons: in a table of few categories each needs a draw of its own.
+    // A job that began without data.patient-ids has no patients, and keeps the plain hashes.
+    double[] outcome = all.column(plan.rules.outcome().name());
+    Map<Long, Integer> copies = new HashMap<>();
+    for (int row = 0; row < patients.length; row++) {
+      long hash = CounterRandom.deriveSeed(hashes[row], Float.floatToIntBits(single(outcome[row])));
+      hashes[row] = CounterRandom.deriveSeed(hash, copies.merge(hash, 1, Integer::sum));
+    }
+    return hashes;
   }
 
   private static long[] hashes(TreePlan plan, SiteRows all) {

@@ -19,10 +19,11 @@ final class ValidationSums {
 
   static void write(TreePlan plan, double[] labels, double[][] predictions, SumWriter sums) {
     if (plan.classes.isEmpty()) {
+      double floor = plan.cutsAtZero() ? 0 : Double.NEGATIVE_INFINITY;
       Moments.writeExactly(labels, sums);
       Moments.writeExactly(
           IntStream.range(0, labels.length)
-              .mapToDouble(row -> predictions[row][0] - labels[row])
+              .mapToDouble(row -> Math.max(floor, predictions[row][0]) - labels[row])
               .toArray(),
           sums);
       return;

@@ -10,6 +10,7 @@ import io.tributary.common.analysis.result.SurvivalCurves;
 import io.tributary.common.analysis.result.SurvivalCurves.Curve;
 import io.tributary.common.analysis.result.SurvivalCurves.Point;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -144,10 +145,12 @@ class KaplanMeierTest {
                     each ->
                         !each.died
                             && (each.time == point.time() || (withLater && each.time == BEYOND))));
-        assertThat(point.survival()).isCloseTo(right[0], within(1e-12));
+        double unit = !curve.thinned() ? 0 : own.size() < 1_000 ? 0.01 : 0.001;
+        assertThat(point.survival()).isCloseTo(right[0], within(unit / 2 + 1e-12));
         if (right[0] > 0) {
-          assertThat(point.standardError())
-              .isCloseTo(right[0] * Math.sqrt(right[1]), within(1e-12));
+          double error = right[0] * Math.sqrt(right[1]);
+          double digit = curve.thinned() ? Math.pow(10, Math.floor(Math.log10(error))) : 0;
+          assertThat(point.standardError()).isCloseTo(error, within(digit / 2 + 1e-12));
         }
       }
       curve
@@ -163,7 +166,9 @@ class KaplanMeierTest {
       }
     }
     if (found.logRank() != null) {
-      assertThat(found.logRank().statistic()).isCloseTo(logRank(patients), within(1e-8));
+      double right = logRank(patients);
+      double rounding = found.curves().stream().anyMatch(Curve::thinned) ? 5e-4 * right : 0;
+      assertThat(found.logRank().statistic()).isCloseTo(right, within(rounding + 1e-8));
     }
   }
 
@@ -265,6 +270,31 @@ class KaplanMeierTest {
     assertThat(atSites.warnings().toString()).contains("withheld", "analysis.cells: pooled");
   }
 
+  private static SurvivalCurves unrounded(AnalysisPlan plan, List<Patient> patients)
+      throws IOException {
+    return (SurvivalCurves)
+        SummedRows.run(plan, rows(patients), false).result().orElseThrow().findings();
+  }
+
+  @Test
+  void theDigitsOfAThinnedCurveDoNotTellWhenOnePatientWasCensored() throws IOException {
+    AnalysisPlan plan = plan(1, 3, 3, "cells: pooled");
+    List<Curve> shown = new ArrayList<>();
+    List<Curve> exact = new ArrayList<>();
+    for (int leaves : new int[] {1, 2}) {
+      List<Patient> patients =
+          IntStream.range(0, 200)
+              .mapToObj(
+                  i -> new Patient(i == 12 ? leaves : i < 12 ? 1 + i / 4 : 9, 0, i < 12, i % 3))
+              .toList();
+      shown.addAll(((SurvivalCurves) SummedRows.findings(plan, rows(patients))).curves());
+      exact.addAll(unrounded(plan, patients).curves());
+    }
+    assertThat(exact.get(0)).isNotEqualTo(exact.get(1));
+    assertThat(shown.get(0)).isEqualTo(shown.get(1));
+    assertThat(shown.get(0).points().getLast().survival()).isEqualTo(0.94);
+  }
+
   @Test
   void timeZeroIsATimeOfItsOwnAndRoundingMovesNobody() throws IOException {
     List<Patient> patients =
@@ -279,9 +309,7 @@ class KaplanMeierTest {
   void withoutCensoringNumbersAtRiskAndSurvivorsDifferByNoSmallCount() throws IOException {
     List<Patient> patients =
         cohort(new Random(3), 400, 3, new double[] {30, 50}, new double[] {1e12, 1e12});
-    for (Curve curve :
-        ((SurvivalCurves) SummedRows.findings(plan(1, 60, 3, "cells: pooled"), rows(patients)))
-            .curves()) {
+    for (Curve curve : unrounded(plan(1, 60, 3, "cells: pooled"), patients).curves()) {
       List<Long> alive =
           Stream.concat(
                   curve.numbersAtRisk().stream().map(SurvivalCurves.AtRisk::count),

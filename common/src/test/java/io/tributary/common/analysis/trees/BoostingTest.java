@@ -12,6 +12,8 @@ import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.SummedRows;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.analysis.result.BoostedTrees;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.AnalysisProgram;
 import io.tributary.common.random.CounterRandom;
@@ -298,6 +300,51 @@ class BoostingTest {
   }
 
   @Test
+  void equalRowsAreHeldOutOneByOneUnlessTheJobBeganOtherwise() {
+    String keys =
+        "{name: j, round: {cohort: 1}, analysis: {method: trees, outcome: y, covariates: [x]}}";
+    JobSpec job = JobSpec.fromYaml(keys);
+    JobSpec begun = Kinds.with(job, "data", DataRules.DEFAULT);
+    assertThat(job.data().patientIds()).isTrue();
+    assertThat(JobSpec.fromJson(begun.toJson()).data().patientIds()).isNull();
+    assertThat(AnalysisProgram.inNewestFormat(begun)).isEqualTo(job);
+
+    TreePlan plan = new TreePlan(AnalysisProgram.plan(job));
+    SiteRows rows =
+        new SiteRows(plan.rules, List.of(column(4000, i -> i / 1000), column(4000, i -> i % 2)));
+    double[] single = TreeRows.heldOut(plan, rows.ofPatients(new long[4000]));
+    double[] together = TreeRows.heldOut(plan, rows);
+    for (int from = 0; from < 4000; from += 1000) {
+      assertThat(Arrays.stream(single, from, from + 1000).sum()).isBetween(160.0, 240.0);
+      assertThat(Arrays.stream(together, from, from + 1000).sum()).isIn(0.0, 1000.0);
+    }
+  }
+
+  @Test
+  void theValidationScoresAreThoseOfPredictionsThatAreNeverNegative() throws IOException {
+    // Only both causes together cost anything, so stumps add up to less than 0 for neither.
+    double[] urgent = column(400, i -> i % 2);
+    double[] operated = column(400, i -> i / 2 % 2);
+    double[] cost = column(400, i -> i % 4 == 3 ? 100 : 0);
+    AnalysisState state =
+        run(
+            "outcome: y, covariates: [a, b], trees: {count: 4, max-depth: 1, learning-rate: 1, non-negative: true, validation-column: v}",
+            urgent,
+            operated,
+            column(400, i -> i < 100 ? 1 : 0),
+            cost);
+    FittedModel model = state.model().orElseThrow();
+    double squares =
+        IntStream.range(0, 100)
+            .mapToDouble(
+                i -> Math.pow(model.predict(new double[] {urgent[i], operated[i]})[0] - cost[i], 2))
+            .sum();
+    assertThat(model.predict(new double[] {0, 0})).containsExactly(0);
+    assertThat(findings(state).validation().regression().rmse())
+        .isCloseTo(Math.sqrt(squares / 100), within(1e-6));
+  }
+
+  @Test
   void doubtfulFitsAreNamed() throws IOException {
     assertThat(
             findings(
@@ -307,7 +354,7 @@ class BoostingTest {
                         column(900, i -> i % 12 < 6 ? 0 : 1)))
                 .warnings()
                 .toString())
-        .contains("only 0 or 1", "held out together", "not converged");
+        .contains("only 0 or 1", "not converged");
     Random noise = new Random(1);
     assertThat(
             findings(
