@@ -57,6 +57,7 @@ def refusal(create, **options):
 
 # Each of the package's options is read, or refused by its name, or known to change no answer.
 HARMLESS = {"model", "user", "safety_identifier", "metadata", "store", "service_tier", "prediction"}
+HARMLESS |= {"verbosity"}
 for params, create, least in (
     (chat_create_params, client.chat.completions.create, {"messages": go}),
     (completion_create_params, client.completions.create, {"prompt": "a"}),

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -26,6 +27,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -200,9 +202,14 @@ class ServeTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "n | 'n':2",
-        "logprobs | 'logprobs':true",
-        "frequency_penalty | 'frequency_penalty':0.5",
+        "n | 'n':17",
+        "top_logprobs | 'top_logprobs':2",
+        "logprobs | 'logprobs':true,'top_logprobs':20,'n':3",
+        "frequency_penalty | 'frequency_penalty':2.5",
+        "min_p | 'min_p':2",
+        "reasoning_effort | 'reasoning_effort':'some'",
+        "chat_template_kwargs.date | 'chat_template_kwargs':{'date':'today'}",
+        "tool_choice.allowed_tools.tools | 'tool_choice':{'type':'allowed_tools','allowed_tools':{'tools':[]}}",
         "logit_bias | 'logit_bias':{'1':2}",
         "web_search_options | 'web_search_options':{}",
         "temperatur | 'temperatur':1",
@@ -212,8 +219,7 @@ class ServeTest {
         "stream | 'stream':'yes'",
         "tool_choice | 'tool_choice':'any'",
         "tools[0].type | 'tools':[{'type':'custom'}]",
-        "response_format | 'response_format':{'type':'json_schema','json_schema':{'schema':{'pattern':'a'}}}",
-        "tools[0].function.parameters | 'tools':[{'function':{'name':'f','strict':true,'parameters':{'uniqueItems':true}}}]"
+        "response_format | 'response_format':{'type':'json_schema','json_schema':{'schema':{'$ref':'other.json'}}}"
       })
   void anOptionThatCannotBeFollowedIsRefusedByItsName(String name, String option) throws Exception {
     JsonNode error = served.json(400, CHAT, asking("Hello", option)).get("error");
@@ -234,9 +240,11 @@ class ServeTest {
   @Test
   void bodiesAndPromptsHaveLimits() throws Exception {
     served.json(413, CHAT, asking("a".repeat(1 << 20), "'n':1"));
-    assertThat(
-            served.json(400, CHAT, asking("a".repeat(65_536), "'n':1")).at("/error/code").asText())
-        .isEqualTo("context_length_exceeded");
+    JsonNode tooLong = served.json(400, CHAT, asking("a".repeat(65_536), "'n':1")).get("error");
+    assertThat(tooLong.get("code").asText()).isEqualTo("context_length_exceeded");
+    assertThat(tooLong.get("message").asText())
+        .as("the words that LiteLLM looks for")
+        .startsWith("This model's maximum context length is");
     for (String body :
         List.of(
             "",
@@ -285,6 +293,126 @@ class ServeTest {
     try (Socket client = served.begin("localhost.other.example", CHAT, body)) {
       assertThat(client.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 403");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "200, host.docker.internal:8000, /v1/completions, X: a",
+    "200, host.containers.internal, /v1/completions, X: a",
+    "403, host.docker.internal:8000, /v1/completions, Origin: http://host.docker.internal:8000",
+    "403, host.docker.internal, /form, X: a",
+    "403, host.docker.internal.example, /v1/completions, X: a"
+  })
+  void aContainersNameForItsHostIsOpenToProgramsButNotToPages(
+      int status, String host, String path, String header) throws Exception {
+    try (Socket client =
+        served.begin(host + "\r\n" + header, path, "{'prompt':'a','max_tokens':1}")) {
+      assertThat(client.getInputStream().readAllBytes())
+          .asString()
+          .startsWith("HTTP/1.1 " + status);
+    }
+  }
+
+  @Test
+  void severalChoicesDifferAndAreTheSameWholeStreamedAndInJava() throws Exception {
+    String options = "'max_tokens':12,'temperature':1,'seed':5,'n':3";
+    JsonNode whole = served.json(200, CHAT, asking("Go", options));
+    List<String> texts =
+        whole
+            .get("choices")
+            .valueStream()
+            .map(each -> each.at("/message/content").asText())
+            .toList();
+    assertThat(texts).hasSize(3).doesNotHaveDuplicates();
+    List<JsonNode> events = events(CHAT, asking("Go", options + ",'stream':true"));
+    ChatRequest request =
+        new ChatRequest()
+            .system("You work at a clinic.")
+            .user("Go")
+            .maxTokens(12)
+            .temperature(1)
+            .seed(5);
+    try (ChatPredictor chat = TrainedModel.open(model).chatPredictor()) {
+      List<ChatReply> replies = chat.streams(request, 3).stream().map(ChatStream::reply).toList();
+      assertThat(replies).extracting(ChatReply::text).isEqualTo(texts);
+      assertThat(whole.at("/usage/total_tokens").asInt())
+          .isEqualTo(
+              replies.getFirst().promptTokens()
+                  + replies.stream().mapToInt(ChatReply::answerTokens).sum());
+    }
+    for (int index : List.of(0, 1, 2)) {
+      List<JsonNode> own =
+          events.stream().filter(each -> each.at("/choices/0/index").asInt() == index).toList();
+      assertThat(joined(own, "/choices/0/delta/content")).isEqualTo(texts.get(index));
+    }
+  }
+
+  /** With all its alternatives known, the penalized choice can be worked out from the reply. */
+  @ParameterizedTest
+  @CsvSource({"0, 0", "-2, 0", "0, -0.5", "1.5, 0.5"})
+  void eachTokenIsTheLikeliestAfterThePenalties(double presence, double frequency)
+      throws Exception {
+    String options =
+        "'max_tokens':40,'logprobs':true,'top_logprobs':20,'presence_penalty':%s,'frequency_penalty':%s"
+            .formatted(presence, frequency);
+    JsonNode tokens =
+        served.json(200, CHAT, asking("Go", options)).at("/choices/0/logprobs/content");
+    assertThat(tokens).hasSizeGreaterThan(10);
+    List<JsonNode> written = new ArrayList<>();
+    ToDoubleFunction<JsonNode> penalized =
+        token -> {
+          int count = Collections.frequency(written, token.get("bytes"));
+          return token.get("logprob").asDouble()
+              - presence * Math.min(1, count)
+              - frequency * count;
+        };
+    for (JsonNode token : tokens) {
+      assertThat(token.get("top_logprobs"))
+          .hasSize(20)
+          .allMatch(
+              other -> penalized.applyAsDouble(other) <= penalized.applyAsDouble(token) + 1e-5);
+      written.add(token.get("bytes"));
+    }
+    assertThat(
+            events(CHAT, asking("Go", options + ",'stream':true")).stream()
+                .flatMap(event -> event.at("/choices/0/logprobs/content").valueStream())
+                .map(token -> token.get("bytes")))
+        .isEqualTo(written);
+  }
+
+  @Test
+  void aCompletionHasItsLogprobsInColumnsAndAMinPOfOneDrawsTheLikeliest() throws Exception {
+    JsonNode columns =
+        served
+            .json(
+                200,
+                "/v1/completions",
+                "{'prompt':'To be','max_tokens':20,'logprobs':5,'temperature':2,'min_p':1}")
+            .at("/choices/0/logprobs");
+    assertThat(columns.get("tokens")).hasSize(20);
+    for (int i = 0; i < 20; i++) {
+      JsonNode top = columns.get("top_logprobs").get(i);
+      double own = columns.get("token_logprobs").get(i).asDouble();
+      assertThat(top).hasSize(5).allMatch(other -> other.asDouble() <= own);
+      assertThat(top.get(columns.get("tokens").get(i).asText()).asDouble())
+          .isEqualTo(own)
+          .isNegative();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"f", "g"})
+  void onlyAnAllowedToolIsCalledThoughAllAreInThePrompt(String name) throws Exception {
+    String choice =
+        ",'parallel_tool_calls':false,'tool_choice':{'type':'allowed_tools','allowed_tools':{'mode':'required','tools':[{'type':'function','function':{'name':'%s'}}]}}";
+    JsonNode whole = served.json(200, CHAT, asking("Go", TOOLS + choice.formatted(name)));
+    assertThat(whole.at("/choices/0/message/tool_calls/0/function/name").asText()).isEqualTo(name);
+    assertThat(whole.at("/usage/prompt_tokens"))
+        .isEqualTo(
+            served
+                .json(200, CHAT, asking("Go", TOOLS + ",'max_tokens':1"))
+                .at("/usage/prompt_tokens"));
+    served.json(400, CHAT, asking("Go", TOOLS + choice.formatted("h")));
   }
 
   @Test

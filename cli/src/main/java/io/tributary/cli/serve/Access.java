@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 public record Access(InetSocketAddress address, @Nullable SslContext tls, @Nullable String apiKey) {
   private static final Pattern LOOPBACK =
       Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]", Pattern.CASE_INSENSITIVE);
+
+  /** What a container of Docker or Podman calls its host. Nobody can register these names. */
+  private static final Set<String> CONTAINERS_HOST =
+      Set.of("host.docker.internal", "host.containers.internal");
 
   HttpListener listen() {
     try {
@@ -44,20 +49,23 @@ public record Access(InetSocketAddress address, @Nullable SslContext tls, @Nulla
   /**
    * Keeps out other web sites. One of them could also let its own name stand for 127.0.0.1, and
    * would then be its own origin.
-   *
-   * @param linked whether a link may lead here
    */
-  void requireOwnSite(Exchange exchange, boolean linked) {
+  void requireOwnSite(Exchange exchange, String path) {
     String host = exchange.header("Host");
     String name = host.replaceFirst(":\\d+$", "");
+    String origin = exchange.header("Origin").replaceFirst("^https?://", "");
+    // A hostile DNS server could still give such a name to a page. A page cannot post without an
+    // Origin, and of what it can get, only the form tells of the model's data.
+    boolean fromContainer =
+        CONTAINERS_HOST.contains(name) && origin.isEmpty() && !path.equals("/form");
     if (address.getAddress().isLoopbackAddress()
+        && !fromContainer
         && !LOOPBACK.matcher(name).matches()
         && !url(0).equalsIgnoreCase(scheme() + name + ":0")) {
       throw new ApiException(
           403, "foreign_host", "the model is not served under that host name: use localhost");
     }
-    String origin = exchange.header("Origin").replaceFirst("^https?://", "");
-    if (!linked
+    if (!path.equals("/") // a link may lead to the page
         && (exchange.header("Sec-Fetch-Site").endsWith("-site")
             || (!origin.isEmpty() && !origin.equalsIgnoreCase(host)))) {
       throw new ApiException(403, "foreign_origin", "requests from other web sites are refused");

@@ -43,7 +43,9 @@ final class ApiException extends RuntimeException {
     if (failure instanceof ApiException own) {
       return own;
     } else if (failure.getCause() instanceof LanguageModel.TooLongException) {
-      return new ApiException(400, null, "context_length_exceeded", failure.getMessage());
+      // LiteLLM knows this error by OpenAI's words, not by its code.
+      String message = "This model's maximum context length is exceeded: " + failure.getMessage();
+      return new ApiException(400, null, "context_length_exceeded", message);
     } else if (failure instanceof UserErrorException explained) {
       int status = explained.kind() == UserErrorException.Kind.USAGE ? 400 : 500;
       return new ApiException(status, null, null, failure.getMessage());

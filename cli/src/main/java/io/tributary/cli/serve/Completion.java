@@ -4,126 +4,140 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.predict.ChatReply;
 import io.tributary.client.predict.ChatStream;
-import io.tributary.common.http.Exchange;
-import io.tributary.common.store.Json;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.tributary.client.predict.TokenProbability;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.CancellationException;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
-/** Writes one answer as OpenAI's API does: whole, or as server-sent events. */
-final class Completion {
-
-  /** The two routes, whose answers differ in their names. */
-  enum Kind {
-    CHAT("chatcmpl-", "chat.completion", "chat.completion.chunk"),
-    TEXT("cmpl-", "text_completion", "text_completion");
-
-    private final String idPrefix;
-    private final String whole;
-    private final String chunk;
-
-    Kind(String idPrefix, String whole, String chunk) {
-      this.idPrefix = idPrefix;
-      this.whole = whole;
-      this.chunk = chunk;
-    }
-  }
-
-  private final Kind kind;
+/** Writes a chat completion, or the completion of a text. */
+final class Completion extends AnswerWriter {
+  private final boolean chat;
   private final String model;
+  private final boolean withUsage;
+  private final boolean withLogprobs;
   private final String id;
   private final long created = Instant.now().getEpochSecond();
 
-  Completion(Kind kind, String model) {
-    this.kind = kind;
+  Completion(boolean chat, String model, boolean withUsage, boolean withLogprobs) {
+    this.chat = chat;
     this.model = model;
-    this.id = newId(kind.idPrefix);
+    this.withUsage = withUsage;
+    this.withLogprobs = withLogprobs;
+    this.id = newId(chat ? "chatcmpl-" : "cmpl-");
   }
 
-  private static String newId(String prefix) {
-    return prefix + UUID.randomUUID().toString().replace("-", "");
-  }
-
-  String whole(ChatReply reply) {
-    ObjectNode message = object().put("role", "assistant").putNull("refusal");
-    message.put(
-        "content", reply.text().isEmpty() && !reply.toolCalls().isEmpty() ? null : reply.text());
-    addCalls(message, reply, false);
-    ObjectNode all = withChoice(kind.whole, "message", message, reply);
-    all.set("usage", usage(reply));
-    return all.toString();
-  }
-
-  /** Sends the pieces as they come. A failure after the first event becomes the last one. */
-  ChatReply stream(ChatStream answer, boolean withUsage, Exchange exchange) throws IOException {
-    try (OutputStream events =
-        exchange.stream(Map.of("Content-Type", "text/event-stream; charset=utf-8"))) {
-      Consumer<Object> send = data -> send(events, data);
-      try {
-        if (kind == Kind.CHAT) {
-          send.accept(chunk(object().put("role", "assistant").put("content", ""), null));
-        }
-        ChatReply reply =
-            answer.forEach(piece -> send.accept(chunk(object().put("content", piece), null)));
-        if (!reply.toolCalls().isEmpty()) {
-          send.accept(chunk(addCalls(object(), reply, true), null));
-        }
-        send.accept(chunk(object(), reply));
-        if (withUsage) {
-          ObjectNode last = head(kind.chunk);
-          last.putArray("choices");
-          send.accept(last.set("usage", usage(reply)));
-        }
-        send.accept("[DONE]");
-        return reply;
-      } catch (CancellationException | UncheckedIOException left) {
-        throw left;
-      } catch (RuntimeException e) {
-        ApiException failure = ApiException.of(e);
-        send.accept(failure.json());
-        throw failure;
+  @Override
+  ObjectNode whole(List<ChatStream> answers) {
+    List<ChatReply> replies = answers.stream().map(ChatStream::reply).toList();
+    ObjectNode all = head("chat.completion");
+    for (int i = 0; i < replies.size(); i++) {
+      ChatReply reply = replies.get(i);
+      ObjectNode message =
+          message(reply.reasoning(), reply.text()).put("role", "assistant").putNull("refusal");
+      if (reply.text().isEmpty()) {
+        message.put("content", reply.toolCalls().isEmpty() ? "" : null);
       }
+      end(
+          all,
+          addChoice(all, i, "message", addCalls(message, reply, false), reply.logprobs()),
+          reply);
     }
+    return all.set("usage", usage(replies));
   }
 
-  private static void send(OutputStream events, Object data) {
-    try {
-      events.write(("data: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  /** The choices are computed together, and sent one after the other. */
+  @Override
+  void stream(List<ChatStream> answers) {
+    for (int i = 0; i < answers.size(); i++) {
+      stream(answers.get(i), i);
     }
+    if (withUsage) {
+      send("", chunk().set("usage", usage(answers.stream().map(ChatStream::reply).toList())));
+    }
+    send("", "[DONE]");
   }
 
-  private ObjectNode chunk(ObjectNode delta, @Nullable ChatReply ended) {
-    return withChoice(kind.chunk, "delta", delta, ended);
+  private void stream(ChatStream answer, int index) {
+    if (chat) {
+      sendDelta(index, object().put("role", "assistant").put("content", ""), List.of());
+    }
+    ChatReply reply =
+        answer.forEachPiece(
+            piece -> sendDelta(index, message(piece.reasoning(), piece.text()), piece.logprobs()));
+    if (!reply.toolCalls().isEmpty()) {
+      sendDelta(index, addCalls(object(), reply, true), List.of());
+    }
+    ObjectNode last = chunk();
+    end(last, addChoice(last, index, "delta", object(), List.of()), reply);
+    send("", last);
   }
 
-  private ObjectNode withChoice(
-      String type, String key, ObjectNode message, @Nullable ChatReply ended) {
-    ObjectNode all = head(type);
-    ObjectNode choice = all.putArray("choices").addObject().put("index", 0);
-    if (kind == Kind.CHAT) {
+  @Override
+  void fail(ApiException failure) {
+    send("", failure.json());
+  }
+
+  private void sendDelta(int index, ObjectNode delta, List<TokenProbability> tokens) {
+    ObjectNode chunk = chunk();
+    addChoice(chunk, index, "delta", delta, tokens).putNull("finish_reason");
+    send("", chunk);
+  }
+
+  private ObjectNode chunk() {
+    return head("chat.completion.chunk");
+  }
+
+  private ObjectNode head(String ofChat) {
+    ObjectNode head = object().put("id", id).put("object", chat ? ofChat : "text_completion");
+    head.put("created", created).put("model", model).putArray("choices");
+    return head;
+  }
+
+  private static ObjectNode message(String reasoning, String text) {
+    ObjectNode message =
+        reasoning.isEmpty() ? object() : object().put("reasoning_content", reasoning);
+    return text.isEmpty() ? message : message.put("content", text);
+  }
+
+  private ObjectNode addChoice(
+      ObjectNode all, int index, String key, ObjectNode message, List<TokenProbability> tokens) {
+    ObjectNode choice = all.withArrayProperty("choices").addObject().put("index", index);
+    if (chat) {
       choice.set(key, message);
     } else {
       choice.put("text", message.path("content").asText());
     }
-    choice
-        .putNull("logprobs")
-        .put(
-            "finish_reason", ended == null ? null : ended.ending().name().toLowerCase(Locale.ROOT));
-    return ended == null || ended.note().isEmpty() ? all : all.put("note", ended.note());
+    if (!withLogprobs || (tokens.isEmpty() && key.equals("delta"))) {
+      return choice.putNull("logprobs");
+    }
+    return choice.set(
+        "logprobs",
+        chat ? object().putNull("refusal").set("content", logprobs(tokens)) : columns(tokens));
   }
 
-  private ObjectNode head(String type) {
-    return object().put("id", id).put("object", type).put("created", created).put("model", model);
+  /** The older route has a list for each field, and a token's alternatives as a map. */
+  private static ObjectNode columns(List<TokenProbability> tokens) {
+    ObjectNode all = object();
+    ArrayNode texts = all.putArray("tokens");
+    ArrayNode values = all.putArray("token_logprobs");
+    ArrayNode tops = all.putArray("top_logprobs");
+    for (TokenProbability token : tokens) {
+      texts.add(name(token));
+      values.add(token.logProbability());
+      ObjectNode top = tops.addObject();
+      token
+          .alternatives()
+          .forEach(other -> top.putIfAbsent(name(other), top.numberNode(other.logProbability())));
+      top.put(name(token), token.logProbability());
+    }
+    return all;
+  }
+
+  private static void end(ObjectNode all, ObjectNode choice, ChatReply reply) {
+    choice.put("finish_reason", reply.ending().name().toLowerCase(Locale.ROOT));
+    if (!reply.note().isEmpty()) {
+      all.put("note", reply.note());
+    }
   }
 
   private static ObjectNode addCalls(ObjectNode message, ChatReply reply, boolean numbered) {
@@ -140,17 +154,19 @@ final class Completion {
     return message;
   }
 
-  private static ObjectNode usage(ChatReply reply) {
+  /** The prompt counts once, however many choices there are. */
+  private static ObjectNode usage(List<ChatReply> replies) {
+    ChatReply first = replies.getFirst();
+    int written = replies.stream().mapToInt(ChatReply::answerTokens).sum();
     ObjectNode usage =
         object()
-            .put("prompt_tokens", reply.promptTokens())
-            .put("completion_tokens", reply.answerTokens())
-            .put("total_tokens", reply.promptTokens() + reply.answerTokens());
-    usage.putObject("prompt_tokens_details").put("cached_tokens", reply.cachedTokens());
+            .put("prompt_tokens", first.promptTokens())
+            .put("completion_tokens", written)
+            .put("total_tokens", first.promptTokens() + written);
+    usage.putObject("prompt_tokens_details").put("cached_tokens", first.cachedTokens());
+    usage
+        .putObject("completion_tokens_details")
+        .put("reasoning_tokens", replies.stream().mapToInt(ChatReply::reasoningTokens).sum());
     return usage;
-  }
-
-  private static ObjectNode object() {
-    return Json.MAPPER.createObjectNode();
   }
 }

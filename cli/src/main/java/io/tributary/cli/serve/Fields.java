@@ -2,7 +2,6 @@ package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.client.predict.ChatRequest;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Json;
@@ -21,19 +20,30 @@ import java.util.stream.IntStream;
 final class Fields {
   private final JsonNode object;
   private final String prefix;
+  private final Map<String, String> shownKeys;
   private final Set<String> read = new HashSet<>();
 
   /** The path is the object's name in messages; empty for the whole body. */
   Fields(JsonNode object, String path) {
+    this(object, path, Map.of());
+  }
+
+  /** The same for an object that was rewritten, with the keys that the client knows. */
+  Fields(JsonNode object, String path, Map<String, String> shownKeys) {
     if (!object.isObject()) {
       throw ApiException.invalid(path.isEmpty() ? "the body" : path, "must be a JSON object");
     }
     this.object = object;
+    this.shownKeys = shownKeys;
     this.prefix = path.isEmpty() ? "" : path + ".";
   }
 
   String path(String key) {
-    return prefix + key;
+    return prefix + shownKeys.getOrDefault(key, key);
+  }
+
+  JsonNode json() {
+    return object;
   }
 
   /** A null counts as a key that is left out. */
@@ -54,6 +64,11 @@ final class Fields {
 
   Optional<String> text(String key) {
     return typed(key, JsonNode::isTextual, "a string").map(JsonNode::asText);
+  }
+
+  Optional<String> oneOf(String key, List<String> words) {
+    return typed(key, value -> words.contains(value.asText()), "one of " + String.join(", ", words))
+        .map(JsonNode::asText);
   }
 
   Optional<Boolean> flag(String key) {
@@ -80,6 +95,10 @@ final class Fields {
         .map(JsonNode::asLong);
   }
 
+  Optional<Integer> count(String key, int min, int max) {
+    return integer(key, min, max).map(Long::intValue);
+  }
+
   /** Reads a string, or a list of them. */
   Optional<List<String>> texts(String key) {
     return typed(
@@ -96,6 +115,16 @@ final class Fields {
 
   Optional<Fields> object(String key) {
     return any(key).map(value -> new Fields(value, path(key)));
+  }
+
+  Fields objectOrEmpty(String key) {
+    return new Fields(any(key).orElseGet(Json.MAPPER::createObjectNode), path(key));
+  }
+
+  /** Chat completions put an object's details below its type, and the Responses API beside it. */
+  Fields details(String type) {
+    allowOnly("type", '"' + type + '"');
+    return object(type).orElse(this);
   }
 
   /** None if the key is left out. */
@@ -159,7 +188,7 @@ final class Fields {
   }
 
   /** Names the key in the error of the Java call that takes its value. */
-  ChatRequest checked(String key, Supplier<ChatRequest> change) {
+  <T> T checked(String key, Supplier<T> change) {
     try {
       return change.get();
     } catch (UserErrorException e) {

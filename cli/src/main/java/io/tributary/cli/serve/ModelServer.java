@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.cli.serve.ServedModel.Api;
 import io.tributary.cli.serve.ServedModel.Work;
 import io.tributary.client.predict.AskedModel;
 import io.tributary.client.predict.TrainedModel;
@@ -109,7 +110,7 @@ public final class ModelServer implements AutoCloseable {
   private void route(Exchange exchange) {
     String path = exchange.target().replaceFirst("\\?.*", "");
     PageFiles.protect(exchange);
-    access.requireOwnSite(exchange, path.equals("/"));
+    access.requireOwnSite(exchange, path);
     if (exchange.method().equals("GET") && PageFiles.send(exchange, path, "serve.html")) {
       return;
     }
@@ -128,14 +129,14 @@ public final class ModelServer implements AutoCloseable {
       case "/metrics" -> metrics(exchange);
       case "/predict" -> post(exchange, body -> predict(body, exchange));
       case "/v1/chat/completions" ->
-          post(exchange, model.completion(Completion.Kind.CHAT, name, exchange));
-      case "/v1/completions" ->
-          post(exchange, model.completion(Completion.Kind.TEXT, name, exchange));
+          post(exchange, model.completion(Api.CHAT_COMPLETIONS, name, exchange));
+      case "/v1/completions" -> post(exchange, model.completion(Api.COMPLETIONS, name, exchange));
+      case "/v1/responses" -> post(exchange, model.completion(Api.RESPONSES, name, exchange));
       default ->
           throw new ApiException(
               404,
               "unknown_url",
-              "known paths are /, /predict, /health, /metrics, /v1/models, /v1/chat/completions and /v1/completions");
+              "known paths are /, /predict, /health, /metrics, /v1/models, /v1/chat/completions, /v1/completions and /v1/responses");
     }
   }
 

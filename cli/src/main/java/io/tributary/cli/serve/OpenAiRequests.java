@@ -1,29 +1,42 @@
 package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.predict.ChatReply;
+import io.tributary.client.data.conversations.ResponseItems;
 import io.tributary.client.predict.ChatRequest;
-import io.tributary.common.config.OneLine;
+import io.tributary.client.predict.GenerationPredictor;
+import io.tributary.client.predict.LanguageModel;
 import io.tributary.training.decode.GenerationSettings;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Reads the body of a request to OpenAI's API as a {@link ChatRequest}. */
 final class OpenAiRequests {
-  private static final int MAX_MESSAGES = 2_048;
+  private static final int MAX_ALTERNATIVES = 20;
+
+  /** Of one request, with their alternatives. Each takes some hundred bytes until it is sent. */
+  private static final int MAX_LOGPROBS = 100_000;
+
+  private static final List<String> EFFORTS =
+      List.of("none", "minimal", "low", "medium", "high", "xhigh", "max");
+
+  /** A request, the number of its answers, and whether they have log probabilities. */
+  record Asked(ChatRequest request, int answers, boolean withLogprobs) {}
 
   private OpenAiRequests() {}
 
-  static ChatRequest chat(Fields body) {
-    body.allowOnly("logprobs", "false");
-    body.allowOnly("top_logprobs", "0");
+  static Asked chat(Fields body) {
     body.allowOnly("modalities", "[\"text\"]");
-    return withSampling(withFormat(conversation(body), body), body);
+    ChatRequest request = withFormat(conversation(body), body, "response_format");
+    return withOptions(
+        withThinking(request, body, effort(body, "reasoning_effort")),
+        body,
+        answers(body),
+        alternatives(body, body.flag("logprobs").orElse(false), "logprobs: true"));
   }
 
-  static ChatRequest completion(Fields body) {
+  static Asked completion(Fields body) {
     List<String> prompts = body.required("prompt", Fields::texts);
     if (prompts.size() != 1) {
       throw ApiException.invalid(
@@ -32,177 +45,139 @@ final class OpenAiRequests {
     body.allowOnly("best_of", "1");
     body.allowOnly("echo", "false");
     body.allowOnly("suffix", "\"\"");
-    return withSampling(ChatRequest.continuing(prompts.get(0)), body);
+    return withOptions(
+        ChatRequest.continuing(prompts.get(0)),
+        body,
+        answers(body),
+        body.count("logprobs", 0, MAX_ALTERNATIVES));
+  }
+
+  static Asked response(Fields body, RecentItems recent) {
+    ChatRequest request = withTools(OpenAiMessages.ofItems(body, recent), body);
+    Fields text = body.objectOrEmpty("text");
+    request = withFormat(request, text, "format");
+    text.refuseOthers("verbosity"); // a hint to OpenAI's models, which its Agents SDK always sends
+    Fields reasoning = body.objectOrEmpty("reasoning");
+    request = withThinking(request, body, effort(reasoning, "effort"));
+    reasoning.allowOnly("context", "\"auto\"");
+    reasoning.refuseOthers("summary", "generate_summary");
+    body.allowOnly("background", "false");
+    body.allowOnly("truncation", "\"disabled\"");
+    String logprobs = "message.output_text.logprobs";
+    boolean included = body.texts("include").orElse(List.of()).contains(logprobs);
+    return withOptions(request, body, 1, alternatives(body, included, "include: " + logprobs));
   }
 
   /** Reads the messages and the tools. */
   static ChatRequest conversation(Fields body) {
-    var unused = body.required("messages", Fields::any);
-    List<Fields> messages = body.objects("messages");
-    if (messages.isEmpty() || messages.size() > MAX_MESSAGES) {
-      throw ApiException.invalid(
-          "messages",
-          "has %d entries but must have 1 to %d".formatted(messages.size(), MAX_MESSAGES));
-    }
-    ChatRequest request = new ChatRequest();
-    for (Fields message : resultsInOrder(messages)) {
-      request = withMessage(request, message);
-    }
-    return withTools(request, body);
-  }
-
-  /** Chat formats have no ids, so only its place says which call a result belongs to. */
-  private static List<Fields> resultsInOrder(List<Fields> messages) {
-    List<Fields> ordered = new ArrayList<>(messages);
-    for (int i = 0; i < ordered.size(); i++) {
-      List<Optional<String>> ids =
-          ordered.get(i).objects("tool_calls").stream().map(call -> call.text("id")).toList();
-      int end = i + 1;
-      while (end < ordered.size() && ordered.get(end).text("role").equals(Optional.of("tool"))) {
-        end++;
-      }
-      List<Fields> results = ordered.subList(i + 1, end);
-      for (Fields result : results) {
-        if (result.text("tool_call_id").isPresent() && !ids.contains(result.text("tool_call_id"))) {
-          throw ApiException.invalid(
-              result.path("tool_call_id"), "names no call of the answer before it");
-        }
-      }
-      results.sort(Comparator.comparingInt(result -> ids.indexOf(result.text("tool_call_id"))));
-      i += results.size();
-    }
-    return ordered;
-  }
-
-  private static ChatRequest withMessage(ChatRequest request, Fields message) {
-    String role = message.required("role", Fields::text);
-    List<ChatReply.ToolCall> calls =
-        message.objects("tool_calls").stream().map(OpenAiRequests::call).toList();
-    if (!calls.isEmpty() && !role.equals("assistant")) {
-      throw ApiException.unsupported(message.path("tool_calls"), "only the assistant calls tools");
-    }
-    String content =
-        role.equals("assistant") && message.any("content").isEmpty() ? "" : content(message);
-    message.allowOnly("refusal", "\"\"");
-    message.refuseOthers("name", "tool_call_id", "annotations", "parsed");
-    return switch (role) {
-      case "system", "developer" -> request.system(content);
-      case "user" -> request.user(content);
-      case "tool" -> request.toolResult(content);
-      case "assistant" -> message.checked("tool_calls", () -> request.assistant(content, calls));
-      default ->
-          throw ApiException.invalid(
-              message.path("role"),
-              "is "
-                  + OneLine.of(role, 40)
-                  + " but must be system, developer, user, assistant or tool");
-    };
-  }
-
-  private static String content(Fields message) {
-    if (!message.required("content", Fields::any).isArray()) {
-      return message.required("content", Fields::text);
-    }
-    StringBuilder text = new StringBuilder();
-    for (Fields part : message.objects("content")) {
-      part.allowOnly("type", "\"text\"");
-      text.append(part.required("text", Fields::text));
-    }
-    return text.toString();
-  }
-
-  private static ChatReply.ToolCall call(Fields call) {
-    Fields function = functionOf(call);
-    JsonNode arguments = function.required("arguments", Fields::any);
-    return new ChatReply.ToolCall(
-        function.required("name", Fields::text),
-        arguments.isTextual() ? arguments.asText() : arguments.toString());
-  }
-
-  private static Fields functionOf(Fields tool) {
-    tool.allowOnly("type", "\"function\"");
-    return tool.required("function", Fields::object);
+    return withTools(OpenAiMessages.ofMessages(body), body);
   }
 
   private static ChatRequest withTools(ChatRequest request, Fields body) {
-    for (Fields tool : body.objects("tools")) {
-      Fields function = functionOf(tool);
-      if (function.flag("strict").orElse(false)) { // then no keyword may be passed over
-        function
-            .any("parameters")
-            .ifPresent(
-                schema -> function.checked("parameters", () -> request.schema(schema.toString())));
-      }
-    }
-    String tools = body.any("tools").map(JsonNode::toString).orElse("[]");
-    ChatRequest offered = body.checked("tools", () -> request.tools(tools));
+    List<Fields> listed = body.objects("tools");
+    listed.forEach(tool -> tool.allowOnly("type", "\"function\""));
+    List<JsonNode> tools = listed.stream().map(Fields::json).map(ResponseItems::tool).toList();
+    ChatRequest offered = body.checked("tools", () -> request.tools(tools.toString()));
     if (!body.flag("parallel_tool_calls").orElse(true)) {
       offered = offered.singleCall();
     }
-    if (body.any("tool_choice").filter(JsonNode::isObject).isPresent()) {
-      return offered.requireCall(
-          functionOf(body.required("tool_choice", Fields::object)).required("name", Fields::text));
+    if (body.any("tool_choice").filter(JsonNode::isObject).isEmpty()) {
+      String mode = body.oneOf("tool_choice", List.of("auto", "none", "required")).orElse("auto");
+      return mode.equals("none") ? request : inMode(offered, mode);
     }
-    return switch (body.text("tool_choice").orElse("auto")) {
-      case "auto" -> offered;
-      case "none" -> request;
-      case "required" -> offered.requireCall();
-      default ->
-          throw ApiException.invalid("tool_choice", "must be auto, none, required or one function");
-    };
+    Fields choice = body.required("tool_choice", Fields::object);
+    if (!choice.text("type").equals(Optional.of("allowed_tools"))) {
+      return offered.requireCall(choice.details("function").required("name", Fields::text));
+    }
+    Fields allowed = choice.details("allowed_tools");
+    Set<String> names =
+        allowed.objects("tools").stream()
+            .map(tool -> tool.details("function").required("name", Fields::text))
+            .collect(Collectors.toSet());
+    if (names.isEmpty()) {
+      throw ApiException.invalid(allowed.path("tools"), "names no tool: set tool_choice to none");
+    }
+    return inMode(
+        offered.allowedTools(names),
+        allowed.oneOf("mode", List.of("auto", "required")).orElse("auto"));
   }
 
-  private static ChatRequest withFormat(ChatRequest request, Fields body) {
-    Fields format = body.object("response_format").orElse(null);
+  private static ChatRequest inMode(ChatRequest request, String mode) {
+    return mode.equals("required") ? request.requireCall() : request;
+  }
+
+  private static ChatRequest withFormat(ChatRequest request, Fields parent, String key) {
+    Fields format = parent.object(key).orElse(null);
     if (format == null) {
       return request;
     }
-    String type = format.required("type", Fields::text);
+    List<String> types = List.of("text", "json_object", "json_schema");
     Optional<String> schema =
-        switch (type) {
+        switch (format.required("type", (fields, type) -> fields.oneOf(type, types))) {
           case "text" -> Optional.empty();
           case "json_object" -> Optional.of("{\"type\": \"object\"}");
-          case "json_schema" ->
-              Optional.of(
-                  format
-                      .required("json_schema", Fields::object)
-                      .required("schema", Fields::any)
-                      .toString());
           default ->
-              throw ApiException.invalid(
-                  format.path("type"), "must be text, json_object or json_schema");
+              Optional.of(format.details("json_schema").required("schema", Fields::any).toString());
         };
-    format.refuseOthers();
-    return schema
-        .map(json -> body.checked("response_format", () -> request.schema(json)))
-        .orElse(request);
+    format.refuseOthers("name", "description", "strict");
+    return schema.map(json -> parent.checked(key, () -> request.schema(json))).orElse(request);
   }
 
-  private static ChatRequest withSampling(ChatRequest asked, Fields body) {
-    body.allowOnly("n", "1");
-    body.allowOnly("frequency_penalty", "0");
-    body.allowOnly("presence_penalty", "0");
+  private static Optional<Boolean> effort(Fields fields, String key) {
+    return fields.oneOf(key, EFFORTS).map(effort -> !effort.equals("none"));
+  }
+
+  /** Qwen's templates call the switch enable_thinking, and DeepSeek's thinking. */
+  private static ChatRequest withThinking(
+      ChatRequest request, Fields body, Optional<Boolean> effort) {
+    Fields variables = body.objectOrEmpty("chat_template_kwargs");
+    Optional<Boolean> other = variables.flag("thinking");
+    Optional<Boolean> thinks = variables.flag("enable_thinking").or(() -> other).or(() -> effort);
+    variables.refuseOthers();
+    return thinks.map(request::thinking).orElse(request);
+  }
+
+  private static int answers(Fields body) {
+    return body.count("n", 1, LanguageModel.MAX_ANSWERS).orElse(1);
+  }
+
+  private static Optional<Integer> alternatives(Fields body, boolean wanted, String how) {
+    int count = body.count("top_logprobs", 0, MAX_ALTERNATIVES).orElse(0);
+    if (count > 0 && !wanted) {
+      throw ApiException.invalid("top_logprobs", "needs " + how);
+    }
+    return wanted ? Optional.of(count) : Optional.empty();
+  }
+
+  /** Reads what all routes share, and refuses the keys that are left. */
+  private static Asked withOptions(
+      ChatRequest asked, Fields body, int answers, Optional<Integer> alternatives) {
     body.allowOnly("logit_bias", "{}");
+    int maxTokens = GenerationPredictor.MAX_TOKENS_WITH_THOUGHT;
+    for (String key : List.of("max_tokens", "max_completion_tokens", "max_output_tokens")) {
+      maxTokens = body.count(key, 1, GenerationSettings.MAX_LENGTH).orElse(maxTokens);
+    }
+    long logprobs = (long) answers * maxTokens * (alternatives.orElse(-1) + 1);
+    if (logprobs > MAX_LOGPROBS) {
+      throw ApiException.invalid(
+          "logprobs",
+          "could come to %d values but may to %d: ask for fewer tokens, answers or alternatives"
+              .formatted(logprobs, MAX_LOGPROBS));
+    }
     List<String> stops = body.texts("stop").orElse(List.of());
     ChatRequest request =
         body.checked("stop", () -> asked.stop(stops))
+            .maxTokens(maxTokens)
             .temperature(body.number("temperature", 0, 2).orElse(0.0))
             // OpenAI's 0 leaves only the likeliest token.
             .topP(Math.max(Double.MIN_NORMAL, body.number("top_p", 0, 1).orElse(1.0)))
-            .topK(
-                body.integer("top_k", 1, Integer.MAX_VALUE)
-                    .map(Long::intValue)
-                    .orElse(Integer.MAX_VALUE))
-            .repetitionPenalty(body.number("repetition_penalty", 1, 100).orElse(1.0));
+            .topK(body.count("top_k", 1, Integer.MAX_VALUE).orElse(Integer.MAX_VALUE))
+            .minP(body.number("min_p", 0, 1).orElse(0.0))
+            .repetitionPenalty(body.number("repetition_penalty", 1, 100).orElse(1.0))
+            .presencePenalty(body.number("presence_penalty", -2, 2).orElse(0.0))
+            .frequencyPenalty(body.number("frequency_penalty", -2, 2).orElse(0.0));
     request =
         body.integer("seed", Long.MIN_VALUE, Long.MAX_VALUE).map(request::seed).orElse(request);
-    for (String key : List.of("max_tokens", "max_completion_tokens")) {
-      request =
-          body.integer(key, 1, GenerationSettings.MAX_LENGTH)
-              .map(Long::intValue)
-              .map(request::maxTokens)
-              .orElse(request);
-    }
     body.refuseOthers(
         "model",
         "user",
@@ -211,9 +186,12 @@ final class OpenAiRequests {
         "store",
         "service_tier",
         "prediction",
+        "verbosity",
+        "max_tool_calls",
         "prompt_cache_key",
         "prompt_cache_options",
         "prompt_cache_retention");
-    return request;
+    return new Asked(
+        alternatives.map(request::logprobs).orElse(request), answers, alternatives.isPresent());
   }
 }

@@ -17,8 +17,10 @@ import io.tributary.common.http.Exchange;
 import io.tributary.common.page.Metrics;
 import io.tributary.training.chat.ToolCall;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
@@ -27,6 +29,7 @@ final class ServedLanguageModel implements ServedModel {
   private final ChatPredictor predictor;
   private final boolean chats;
   private final int predictedTokens;
+  private final RecentItems recent = new RecentItems();
   private final LongAdder promptTokens = new LongAdder();
   private final LongAdder cachedTokens = new LongAdder();
   private final LongAdder answerTokens = new LongAdder();
@@ -45,50 +48,57 @@ final class ServedLanguageModel implements ServedModel {
   }
 
   @Override
-  public Work completion(Completion.Kind kind, String name, Exchange exchange) {
-    return body -> complete(kind, name, body, exchange);
+  public Work completion(Api api, String name, Exchange exchange) {
+    return body -> complete(api, name, new Fields(body, ""), exchange);
   }
 
-  private void complete(Completion.Kind kind, String name, JsonNode json, Exchange exchange)
-      throws IOException {
-    Fields body = new Fields(json, "");
+  private void complete(Api api, String name, Fields body, Exchange exchange) throws IOException {
     boolean streams = body.flag("stream").orElse(false);
-    boolean withUsage =
-        body.object("stream_options")
-            .flatMap(options -> options.flag("include_usage"))
-            .orElse(false);
-    ChatRequest request =
-        kind == Completion.Kind.CHAT ? OpenAiRequests.chat(body) : OpenAiRequests.completion(body);
-    Completion completion = new Completion(kind, name);
-    try (ChatStream answer = start(request, exchange)) {
-      if (streams) {
-        count(completion.stream(answer, withUsage, exchange));
-      } else {
-        exchange.send(200, "application/json", completion.whole(count(answer.reply())));
-      }
+    boolean withUsage = body.objectOrEmpty("stream_options").flag("include_usage").orElse(false);
+    OpenAiRequests.Asked asked =
+        switch (api) {
+          case CHAT_COMPLETIONS -> OpenAiRequests.chat(body);
+          case COMPLETIONS -> OpenAiRequests.completion(body);
+          case RESPONSES -> OpenAiRequests.response(body, recent);
+        };
+    AnswerWriter writer =
+        api == Api.RESPONSES
+            ? new Response(name, body, body.flag("store").orElse(true) ? recent::add : _ -> {})
+            : new Completion(api == Api.CHAT_COMPLETIONS, name, withUsage, asked.withLogprobs());
+    List<ChatStream> answers = start(asked.request(), asked.answers(), exchange);
+    try {
+      writer.write(answers, streams, exchange);
+      count(answers);
+    } finally {
+      answers.forEach(ChatStream::close);
     }
   }
 
-  private ChatStream start(ChatRequest request, Exchange exchange) {
-    ChatStream answer = predictor.stream(request);
-    exchange.whenLeft(answer::close);
-    return answer;
+  private List<ChatStream> start(ChatRequest request, int count, Exchange exchange) {
+    List<ChatStream> answers = predictor.streams(request, count);
+    exchange.whenLeft(() -> answers.forEach(ChatStream::close));
+    return answers;
   }
 
   @Override
   public List<ObjectNode> predict(List<JsonNode> rows, Exchange exchange) {
-    List<Supplier<ObjectNode>> answers = new ArrayList<>();
+    List<ObjectNode> ended = new ArrayList<>();
+    Queue<Supplier<ObjectNode>> answers = new ArrayDeque<>();
     for (JsonNode row : rows) {
+      if (answers.size() == LanguageModel.MAX_ANSWERS) { // leaves room for other clients
+        ended.add(answers.remove().get());
+      }
       try {
         Fields keys = new Fields(row, "");
-        ChatStream answer = start(requestOf(keys).maxTokens(predictedTokens), exchange);
-        answers.add(() -> keys.noteOthers(fields(count(answer.reply()), row.hasNonNull("tools"))));
+        List<ChatStream> answer = start(requestOf(keys).maxTokens(predictedTokens), 1, exchange);
+        answers.add(() -> keys.noteOthers(fields(count(answer), row.hasNonNull("tools"))));
       } catch (ApiException | UserErrorException e) {
         answers.add(
             () -> AnswerFields.of(new Prediction.Unanswered(String.valueOf(e.getMessage())), ""));
       }
     }
-    return answers.stream().map(Supplier::get).toList();
+    answers.forEach(answer -> ended.add(answer.get()));
+    return ended;
   }
 
   private ChatRequest requestOf(Fields row) {
@@ -120,10 +130,12 @@ final class ServedLanguageModel implements ServedModel {
     return fields;
   }
 
-  private ChatReply count(ChatReply reply) {
+  /** Waits for the answers to one prompt, and returns the first. */
+  private ChatReply count(List<ChatStream> answers) {
+    ChatReply reply = answers.getFirst().reply();
     promptTokens.add(reply.promptTokens());
     cachedTokens.add(reply.cachedTokens());
-    answerTokens.add(reply.answerTokens());
+    answers.forEach(answer -> answerTokens.add(answer.reply().answerTokens()));
     return reply;
   }
 

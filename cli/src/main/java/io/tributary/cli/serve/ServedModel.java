@@ -10,6 +10,13 @@ import java.util.List;
 /** A model's part of the routes. Any thread may call it. */
 interface ServedModel extends AutoCloseable {
 
+  /** The routes of OpenAI's API that write text. */
+  enum Api {
+    CHAT_COMPLETIONS,
+    COMPLETIONS,
+    RESPONSES
+  }
+
   /** What a route does with the body of a request. */
   interface Work {
     void run(JsonNode body) throws IOException;
@@ -23,8 +30,8 @@ interface ServedModel extends AutoCloseable {
     return false;
   }
 
-  /** The route of one of OpenAI's completions. A model that writes no text refuses it at once. */
-  Work completion(Completion.Kind kind, String name, Exchange exchange);
+  /** A model that writes no text refuses at once. */
+  Work completion(Api api, String name, Exchange exchange);
 
   /** Adds its own metrics. */
   default void measure(Metrics into) {}

@@ -50,7 +50,7 @@ final class ServedPredictor implements ServedModel {
   }
 
   @Override
-  public Work completion(Completion.Kind kind, String name, Exchange exchange) {
+  public Work completion(Api api, String name, Exchange exchange) {
     throw new ApiException(404, "unknown_url", "this model writes no text: send rows to /predict");
   }
 

@@ -1,6 +1,7 @@
 package io.tributary.client.predict;
 
 import io.tributary.common.usage.Require;
+import java.util.List;
 
 /**
  * Answers conversations with a {@link TrainedModel}. It holds native memory, so make one, keep it,
@@ -30,8 +31,18 @@ public final class ChatPredictor implements AutoCloseable {
 
   /** Begins an answer, and returns without waiting for it. */
   public ChatStream stream(ChatRequest request) {
-    return new ChatStream(
-        MissingLibraries.explained(() -> Require.checked(() -> model.start(request.query()))));
+    return streams(request, 1).getFirst();
+  }
+
+  /**
+   * Begins 1 to 16 answers, which share the work on the prompt. With a temperature, they differ.
+   */
+  public List<ChatStream> streams(ChatRequest request, int count) {
+    return MissingLibraries.explained(
+            () -> Require.checked(() -> model.start(request.query(), count)))
+        .stream()
+        .map(answer -> new ChatStream(answer, model))
+        .toList();
   }
 
   /** Cancels the answers that have not ended, and frees the memory. */

@@ -5,17 +5,23 @@ import java.util.List;
 /**
  * A language model's whole answer.
  *
- * @param text without the calls; it may be empty
+ * @param text without the reasoning and the calls; it may be empty
+ * @param reasoning what the model thought first; empty if it did not
+ * @param logprobs of each token that was written, if the request asked for them
  * @param cachedTokens of the prompt's tokens, those that were not computed again
+ * @param reasoningTokens of the answer's tokens, those of the reasoning
  * @param note what is unusual, such as an answer that was cut off; empty if nothing is
  */
 public record ChatReply(
     String text,
+    String reasoning,
     List<ToolCall> toolCalls,
+    List<TokenProbability> logprobs,
     Ending ending,
     int promptTokens,
     int cachedTokens,
     int answerTokens,
+    int reasoningTokens,
     String note) {
 
   /**
@@ -35,8 +41,9 @@ public record ChatReply(
     LENGTH
   }
 
-  /** Copies the calls. */
+  /** Copies the lists. */
   public ChatReply {
     toolCalls = List.copyOf(toolCalls);
+    logprobs = List.copyOf(logprobs);
   }
 }

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -37,9 +38,13 @@ public final class ChatRequest {
   private double temperature;
   private int topK = Integer.MAX_VALUE;
   private double topP = 1;
+  private double minP;
   private double repetitionPenalty = 1;
+  private double presencePenalty;
+  private double frequencyPenalty;
   private @Nullable Long seed;
   private @Nullable Boolean thinks;
+  private OptionalInt alternatives = OptionalInt.empty();
 
   /** Begins a conversation without messages. */
   public ChatRequest() {}
@@ -79,6 +84,12 @@ public final class ChatRequest {
     return adding(new Message(Message.Role.ASSISTANT, content, true, read, List.of()));
   }
 
+  /** The same with its reasoning, which the model's chat format may keep or drop. */
+  public ChatRequest assistant(String reasoning, String content, List<ChatReply.ToolCall> calls) {
+    String thought = reasoning.isEmpty() ? "" : "<think>\n" + reasoning + "\n</think>\n\n";
+    return assistant(thought + Objects.requireNonNull(content), calls);
+  }
+
   /** Adds the result of a call. Results follow in the order of their calls. */
   public ChatRequest toolResult(String content) {
     return adding(Message.of(Message.Role.TOOL, content));
@@ -89,15 +100,19 @@ public final class ChatRequest {
     return with(copy -> copy.tools = Tool.listOf(ToolCall.parsed(json)));
   }
 
+  /** Lets the model call only these of its tools. The prompt keeps all, and so stays cached. */
+  public ChatRequest allowedTools(Set<String> names) {
+    return with(copy -> copy.rules = rules.withOnly(names));
+  }
+
   /** Lets the model answer only with calls. */
   public ChatRequest requireCall() {
-    return with(
-        copy -> copy.rules = new AnswerRules(rules.schema(), true, null, rules.singleCall()));
+    return with(copy -> copy.rules = rules.requiringCall());
   }
 
   /** Lets the model answer only with one call of this tool. */
   public ChatRequest requireCall(String tool) {
-    return with(copy -> copy.rules = rules.withOnly(Set.of(tool)).requiringCall().withSingleCall());
+    return allowedTools(Set.of(tool)).requireCall().singleCall();
   }
 
   /** Ends the answer after its first call. */
@@ -143,9 +158,29 @@ public final class ChatRequest {
     return with(copy -> copy.topP = probability);
   }
 
+  /** Draws only among the tokens that have this share of the likeliest one's probability. */
+  public ChatRequest minP(double share) {
+    return with(copy -> copy.minP = share);
+  }
+
   /** Above 1, tokens that have occurred become less likely. */
   public ChatRequest repetitionPenalty(double value) {
     return with(copy -> copy.repetitionPenalty = value);
+  }
+
+  /** Subtracts this, from -2 to 2, from the logit of each token that the answer has already. */
+  public ChatRequest presencePenalty(double value) {
+    return with(copy -> copy.presencePenalty = value);
+  }
+
+  /** The same, but once for each time that the answer has the token. */
+  public ChatRequest frequencyPenalty(double value) {
+    return with(copy -> copy.frequencyPenalty = value);
+  }
+
+  /** Asks for each token's log probability, and for 0 to 20 of the likeliest in its place. */
+  public ChatRequest logprobs(int alternatives) {
+    return with(copy -> copy.alternatives = OptionalInt.of(alternatives));
   }
 
   /** Makes the draws repeatable. Without a seed, each call has another. */
@@ -170,9 +205,13 @@ public final class ChatRequest {
     copy.temperature = temperature;
     copy.topK = topK;
     copy.topP = topP;
+    copy.minP = minP;
     copy.repetitionPenalty = repetitionPenalty;
+    copy.presencePenalty = presencePenalty;
+    copy.frequencyPenalty = frequencyPenalty;
     copy.seed = seed;
     copy.thinks = thinks;
+    copy.alternatives = alternatives;
     var unusedButChecked =
         Require.checked(() -> {
           change.accept(copy);
@@ -194,10 +233,19 @@ public final class ChatRequest {
         text,
         rules,
         new GenerationSettings(
-            new TokenChoice.SamplingSettings(temperature, topK, topP, repetitionPenalty, drawn),
+            new TokenChoice.SamplingSettings(
+                temperature,
+                topK,
+                topP,
+                minP,
+                repetitionPenalty,
+                presencePenalty,
+                frequencyPenalty,
+                drawn),
             maxTokens,
             GenerationSettings.MAX_LENGTH,
-            stops),
+            stops,
+            alternatives),
         true,
         thinks);
   }
