@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.job.JobSpec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,6 +81,63 @@ class CountsAndPersonsTest {
 
     JobSpec job = JobSpec.fromYaml(Files.readString(directory.resolve("job.yaml")));
     assertThat(job.data().classNames() == null).isEqualTo(isNumber);
+  }
+
+  private static final String LINE =
+      "{name: j, model: {preset: linear-regression}, data: {features: [{name: x, range: [0, 1]}], label: {name: y, range: [0, 2]}}}";
+
+  private void visits(String file, String id, int each) throws IOException {
+    double[] traits = new Random(2).doubles(120).toArray();
+    write(
+        file,
+        id + ",ward,x,y",
+        60 * each,
+        i ->
+            "%d,w%d,%s,%s"
+                .formatted(i % 60, i % 2, traits[i % 60], traits[i % 60] + traits[60 + i % 60]));
+  }
+
+  @Test
+  void aSimulationAsksWhatARepeatedIdMeansUnlessItRepeatsOnlyAcrossSites() throws IOException {
+    here.write("job.yaml", LINE);
+    visits("sites/a.csv", "patient_id", 1);
+    visits("sites/b.csv", "patient_id", 1);
+    String deal = "simulate partition --job ~job.yaml --data ~sites";
+    here.run(0, deal);
+
+    visits("sites/b.csv", "patient_id", 2);
+    assertThat(here.run(2, deal)).contains("patient_id repeats");
+    for (String answer : List.of("person: patient_id", "independent-rows: true")) {
+      here.write("site.yaml", "data: {" + answer + "}");
+      here.run(0, deal + " --config ~site.yaml");
+    }
+    here.write("job.yaml", LINE.replace("data: {", "data: {patient-ids: true, "));
+    here.run(0, deal);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"''", "' --analysis linear'"})
+  void moreVisitsOfTheSamePersonsDoNotNarrowAnInterval(String kind) throws IOException {
+    for (String site : List.of("lead", "second", "third")) {
+      visits("sites/" + site + ".csv", "patient_id", 1);
+    }
+    simulate("y", kind);
+    visits("named.csv", "patient_id", 10);
+    visits("stated.csv", "k", 10);
+    here.write("site.yaml", "data: {person: k}");
+    String evaluate = "evaluate --model ~run --subgroups ward --data ";
+    JsonNode once = here.json(evaluate + "~sites/lead.csv");
+
+    for (String data : List.of("~named.csv", "~stated.csv --config ~site.yaml")) {
+      JsonNode often = here.json(evaluate + data);
+      assertThat(often.path("unit").asText()).isEqualTo("persons");
+      for (String end : List.of("lower", "upper")) {
+        assertThat(often.findValue("lossInterval").path(end).asDouble())
+            .isPositive()
+            .isCloseTo(once.findValue("lossInterval").path(end).asDouble(), withinPercentage(0.01));
+      }
+    }
   }
 
   @Test

@@ -132,7 +132,7 @@ class DatasetContractTest {
             assertThat(split.trainingCount())
                 .isPositive()
                 .isEven() // each person has two records
-                .isEqualTo(dataset.count() - scored.records().size());
+                .isEqualTo(dataset.count() - 2 * scored.records().size());
           }
         }
       }

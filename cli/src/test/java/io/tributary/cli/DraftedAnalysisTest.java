@@ -372,15 +372,13 @@ class DraftedAnalysisTest extends ExampleFederation {
 
   @ParameterizedTest
   @CsvSource({"3000, false", "2999, true"})
-  void oneRepeatedIdAmongThousandsIsNoticed(int patients, boolean warns) throws IOException {
+  void oneRepeatedIdAmongThousandsIsNoticed(int patients, boolean repeats) throws IOException {
     table(
         "PatientID,age,ill",
         3_000,
         i -> (90_000_000_000L + i % patients) + "," + i % 37 + "," + i % 2);
-    for (String kind : List.of("", " --analysis logistic")) {
-      assertThat(run(0, "job new --from ~t.csv --label ill" + kind).contains("PatientID repeats"))
-          .isEqualTo(warns);
-    }
+    assertThat(run(0, "job new --from ~t.csv --label ill").contains("patient-ids: true"))
+        .isEqualTo(repeats);
   }
 
   @Test
@@ -413,7 +411,9 @@ class DraftedAnalysisTest extends ExampleFederation {
         i -> i / 2 + "," + (i == 3 ? "" : i % 37) + "," + (i * 7 % 23 + 1) + "," + i % 2);
     run(0, "job new --from ~t.csv --analysis cox --label died --out ~j.yaml");
     String simulation = "simulate --job ~j.yaml --data ~t.csv --sites 2";
-    assertThat(run(0, simulation)).contains("id repeats", "only 1 of 120 rows");
+    assertThat(run(2, simulation)).contains("id repeats");
+    change("t.csv", "^id,", "visit,");
+    assertThat(run(0, simulation)).contains("only 1 of 120 rows");
     change("t.csv", "\n20,3,", "$0-");
     assertThat(run(1, simulation)).contains("line 42 is the first row", "time is never negative");
   }

@@ -35,8 +35,8 @@ class ImageSitesTest extends ExampleFederation {
         "data: south",
         "data: {path: listed/labels.csv, image: file, label: finding, labels: {D: dark, B: bright}}");
     Files.write(directory.resolve("job.yaml"), job("a").toJson());
-    assertThat(run(0, "client data --config ~south.yaml --job ~job.yaml"))
-        .contains("40", "images to train on", "Patient ID seems to name patients");
+    assertThat(run(3, "client data --config ~south.yaml --job ~job.yaml"))
+        .contains("40", "images to train on", "add `person: Patient ID`");
     change("south.yaml", "label: finding", "label: finding, person: Patient ID");
     assertThat(run(0, "client explain --config ~south.yaml --job ~job.yaml"))
         .contains("from 36 training examples");

@@ -46,7 +46,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -188,7 +187,7 @@ final class EvaluateCommand extends Verb {
         initialWeights == null, "an analysis has no initial weights: leave out --initial-weights");
     AnalysisRules rules =
         AnalysisState.in(new ModelDirectory(model)).orElseThrow().header().plan().rules();
-    Table table = tables.read(data);
+    Table table = tables.readToScore(data);
     misfit = RowPredictor.misfit(asked, table);
     LiveLine.show(shown);
     return FittedScores.of(fitted, rules.outcome(), table, subgroupColumn, this::warn, progress);
@@ -200,18 +199,14 @@ final class EvaluateCommand extends Verb {
       warn(
           "columns with scale: site are scaled by this data's own mean and deviation, as at a new site");
     }
-    Table rows = tables.read(data);
+    Table rows = tables.readToScore(data);
     misfit = RowPredictor.misfit(asked, rows);
     SiteTable read = new SiteTable(rows, null);
     ScoringSet records = RowData.testSet(read, table, "--data " + data, this::warn);
     Subgroups subgroups = null;
     if (subgroupColumn != null) {
       int[] usable = new TableReading(rows, read.rows(), table).usable();
-      subgroups =
-          Subgroups.of(
-              subgroupColumn,
-              ScoringSet.singly(IntStream.of(usable)),
-              Subgroups.cells(rows, subgroupColumn));
+      subgroups = Subgroups.ofRows(subgroupColumn, records.records(), rows, usable);
     }
     return score(asked, origin, records, subgroups);
   }
@@ -245,7 +240,9 @@ final class EvaluateCommand extends Verb {
       subgroups =
           Subgroups.of(
               subgroupColumn,
-              texts.records(),
+              grouped != null
+                  ? ((ScoringSet.OfSequences) texts).textsOfExamples()
+                  : texts.records(),
               grouped != null
                   ? grouped.subgroups()::get
                   : Subgroups.cells(

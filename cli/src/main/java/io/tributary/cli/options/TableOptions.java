@@ -69,6 +69,12 @@ public final class TableOptions {
     return read(path, config);
   }
 
+  /** See {@link DataOptions#testTable}. */
+  public Table readToScore(Path path) {
+    LiveLine.show("reading " + path.getFileName());
+    return stated().testTable(path, source -> Table.read(source, DataLimits.standard()));
+  }
+
   /** Reads a table with this site's file in place of {@code --config}. */
   public Table read(Path path, @Nullable Path site) {
     LiveLine.show("reading " + path.getFileName());

@@ -6,7 +6,6 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.Screen;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.tables.Table;
-import io.tributary.client.draft.RepeatedIds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.DpSgd;
 import io.tributary.common.history.ModelHistory;
@@ -68,9 +67,6 @@ final class RunPrinter implements RunListener {
   @Override
   public SimulationListener begins(SimulationOptions options) {
     JobSpec job = options.job();
-    if (job.method().isAnalysis() && options.data() instanceof TableRows rows) {
-      RepeatedIds.inAnalysis(rows.table(), job.analysis().method()).forEach(this::warning);
-    }
     if (job.data().features() != null
         && options.data() instanceof TableRows rows
         && job.data().features().stream().anyMatch(each -> each.name().equals(rows.siteColumn()))) {

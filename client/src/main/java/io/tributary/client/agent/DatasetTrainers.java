@@ -8,6 +8,7 @@ import io.tributary.client.config.TrainerRules;
 import io.tributary.client.config.TrainingChoices;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.site.DataWatch;
+import io.tributary.client.data.site.UnstatedPersons;
 import io.tributary.client.data.tables.NumericTable;
 import io.tributary.client.data.texts.DataReader;
 import io.tributary.client.process.ProcessCommand;
@@ -102,12 +103,19 @@ final class DatasetTrainers {
       boolean underPrivacy) {
     if (rules.kind() != TrainerRules.Kind.PROCESS) {
       String person = config.data() == null ? null : config.data().person();
+      NumericTable table =
+          underPrivacy
+              ? NumericTable.readWithBlanks(rules.data(), person)
+              : NumericTable.read(rules.data(), person);
+      UnstatedPersons.require(
+          table
+              .repeatedId()
+              .filter(_ -> config.data() == null || config.data().independentRows() == null)
+              .map(column -> UnstatedPersons.problem(rules.data().path(), column)));
       return new NetworkTrainer(
           program,
           rules.kind().network(),
-          underPrivacy
-              ? NumericTable.readWithBlanks(rules.data(), person)
-              : NumericTable.read(rules.data(), person),
+          table,
           TrainingChoices.threadsOrAllCores(config.training()));
     }
     return new ProcessTrainer(

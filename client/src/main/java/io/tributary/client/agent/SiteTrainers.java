@@ -8,6 +8,8 @@ import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.TrainingChoices;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.site.SiteData;
+import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.site.UnstatedPersons;
 import io.tributary.client.data.tables.SiteStatistics;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableColumns;
@@ -260,8 +262,10 @@ public final class SiteTrainers implements LocalTrainer {
   public TableColumns columns(JobSpec job) {
     return datasetOf(job)
         .table()
-        .map(source ->
-            new TableColumns(Table.read(source, DataLimits.standard(), true), null, job.analysis()))
+        .map(source -> {
+          SiteTable data = new SiteTable(Table.read(source, DataLimits.standard(), true), null);
+          return UnstatedPersons.requireNone(source, data).columns(job.analysis());
+        })
         .orElseGet(() -> LocalTrainer.super.columns(job));
   }
 

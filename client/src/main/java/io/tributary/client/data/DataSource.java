@@ -59,6 +59,8 @@ import java.util.stream.Stream;
  * @param image the column with the names of image files, relative to the table; or null
  * @param hiddenRows whether a workbook's hidden and filtered rows are read; null makes them an
  *     error
+ * @param independentRows true: each row is of another person, although a column that is named like
+ *     a person's id repeats; null makes such a column an error
  */
 public record DataSource(
     String path,
@@ -81,7 +83,8 @@ public record DataSource(
     @JsonDeserialize(contentUsing = Word.class) List<String> missingValues,
     ChatColumns chat,
     @JsonDeserialize(using = Word.class) String image,
-    Boolean hiddenRows) {
+    Boolean hiddenRows,
+    Boolean independentRows) {
   /** The default of {@code data.encoding}. */
   public static final String UTF_8 = "utf-8";
 
@@ -140,6 +143,10 @@ public record DataSource(
   public DataSource {
     if (path == null || path.isBlank()) {
       throw new IllegalArgumentException("data.path is missing: name a file or a directory");
+    }
+    independentRows = Boolean.TRUE.equals(independentRows) ? true : null;
+    if (person != null) {
+      Checks.absent("data.independent-rows", independentRows, "data without data.person");
     }
     if (text != null) {
       text = List.copyOf(text);
@@ -477,6 +484,7 @@ public record DataSource(
     private ChatColumns chat;
     private String image;
     private Boolean hiddenRows;
+    private Boolean independentRows;
 
     private Builder() {}
 
@@ -585,6 +593,11 @@ public record DataSource(
       return this;
     }
 
+    public Builder independentRows(Boolean independentRows) {
+      this.independentRows = independentRows;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public DataSource build() {
       return new DataSource(
@@ -608,7 +621,8 @@ public record DataSource(
           missingValues,
           chat,
           image,
-          hiddenRows);
+          hiddenRows,
+          independentRows);
     }
   }
 }

@@ -78,8 +78,6 @@ public final class AnalysisDraft {
                 column -> Vocabulary.ofNames(table.names()).indexOf(column.column().name()) >= 0)
             .filter(column -> column.column().complete() && column.values().size() > 1)
             .findFirst();
-    RepeatedIds.inAnalysis(table, asked.method())
-        .forEach(warning -> lines.add(JobDraft.WARNING + warning));
     if (asked.method() == Method.TABLE_ONE) {
       group();
       listed("columns", chosen(), Map.of());

@@ -50,8 +50,7 @@ final class Persons {
 
   /** Whether a person has more than one row by an id. A name may also be that of a thing. */
   boolean repeatIn(Table table) {
-    return count < ofRows.length
-        && (statedColumn >= 0 || !RepeatedIds.warnings(table, "").isEmpty());
+    return count < ofRows.length && (statedColumn >= 0 || RepeatedIds.in(table, null).isPresent());
   }
 
   private static int count(int[] ids) {

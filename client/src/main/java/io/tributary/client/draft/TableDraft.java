@@ -169,10 +169,6 @@ final class TableDraft {
     if (lines.stream().allMatch(line -> line.startsWith("#"))) {
       throw columns.refused("has no column of numbers or categories beside the label");
     }
-    RepeatedIds.warnings(
-            table,
-            "The job keeps a patient's rows together, but under differential privacy each site must state data.person")
-        .forEach(warning -> lines.add(JobDraft.WARNING + warning));
     columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
       columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);

@@ -12,6 +12,7 @@ import io.tributary.client.data.FileLayout;
 import io.tributary.client.data.files.DataProblems;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTexts;
+import io.tributary.client.data.site.UnstatedPersons;
 import io.tributary.client.data.texts.DataReader;
 import io.tributary.client.data.texts.DataReading;
 import io.tributary.client.data.texts.TextLengths;
@@ -118,6 +119,7 @@ public record DataReport(
       return withoutTexts(reading);
     }
     SiteTexts data = SiteTexts.of(reading.dataset(), site.tokenizerPath());
+    UnstatedPersons.in(site.data(), data).ifPresent(problems::add);
     ConversationReport chats = Conversations.of(data).map(all -> all.report(job)).orElse(null);
     TokenizedTexts texts = counted(data, chats == null ? job : null);
     int copies = data.by(TextModelConfig.BYTES).orElseThrow().copies();

@@ -5,8 +5,8 @@ import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataProblem.Severity;
 import io.tributary.client.data.FileLayout;
-import io.tributary.client.data.images.ImageColumns;
 import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.site.UnstatedPersons;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableColumns;
 import io.tributary.client.task.DataChecks;
@@ -94,18 +94,7 @@ public record TableReport(
     }
     List<DataProblem> problems = new ArrayList<>();
     Review review = Review.NONE;
-    if (site.data().image() != null && site.data().person() == null) {
-      ImageColumns.of(site.data())
-          .flatMap(ImageColumns::person)
-          .ifPresent(column ->
-              problems.add(
-                  new DataProblem(
-                      Severity.WARNING,
-                      site.data().path(),
-                      null,
-                      "the column %s seems to name patients: state data.person, or a patient's images may fall on both sides of the validation split, and DP-SGD protects only single images"
-                          .formatted(column))));
-    }
+    UnstatedPersons.in(site.data(), data).ifPresent(problems::add);
     if (job == null || job.asksStatistics()) {
       problems.addAll(table.decisions().withoutJob());
     }

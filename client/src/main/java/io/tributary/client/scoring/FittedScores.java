@@ -3,6 +3,7 @@ package io.tributary.client.scoring;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableColumns;
+import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Objective;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +44,9 @@ public final class FittedScores {
     List<double[]> columns = TableColumns.toPredict(table, model.inputs(), problems);
     double[] outcomes = TableColumns.outcomes(table, outcome, problems);
     List<String> classes = model.classes();
-    List<int[]> rows = new ArrayList<>();
+    IntStream.Builder usable = IntStream.builder();
     List<Double> labels = new ArrayList<>();
-    List<List<ScoredExample>> scored = new ArrayList<>();
+    List<ScoredExample> scored = new ArrayList<>();
     for (int row = 0; row < outcomes.length; row++) {
       int at = row;
       double[] answer = model.predict(columns.stream().mapToDouble(column -> column[at]).toArray());
@@ -55,7 +57,7 @@ public final class FittedScores {
             "%s is %s in row %d but must be one of %s"
                 .formatted(outcome.name(), label, row + 1, classes));
         labels.add(label);
-        rows.add(new int[] {row});
+        usable.add(row);
         scored.add(scored(label, answer));
       }
       progress.at("scoring row", row + 1L, outcomes.length);
@@ -74,19 +76,19 @@ public final class FittedScores {
                     c -> (double) Collections.frequency(labels, (double) c) / labels.size())
                 .toArray();
     Objective objective = classes.isEmpty() ? Objective.REGRESSION : Objective.CLASSIFICATION;
+    int[] rows = usable.build().toArray();
+    List<int[]> records =
+        ScoringSet.byPerson(IntStream.range(0, rows.length), table.personsOf(rows));
     Subgroups subgroups =
-        subgroupColumn == null
-            ? null
-            : Subgroups.of(subgroupColumn, rows, Subgroups.cells(table, subgroupColumn));
+        subgroupColumn == null ? null : Subgroups.ofRows(subgroupColumn, records, table, rows);
     TestScores scores =
         new TestScores(
-            new ScoredRecords(objective, scored),
+            grouped(objective, records, scored::get),
             new TestScores.Base(
                 "one answer for all rows: their "
                     + (classes.isEmpty() ? "mean" : "shares of the classes"),
-                new ScoredRecords(
-                    objective, labels.stream().map(label -> scored(label, constant)).toList())),
-            "rows",
+                grouped(objective, records, place -> scored(labels.get(place), constant))),
+            records.size() < rows.length ? "persons" : "rows",
             classes,
             progress);
     if (subgroups != null) {
@@ -95,11 +97,17 @@ public final class FittedScores {
     return scores;
   }
 
-  private static List<ScoredExample> scored(double label, double[] answer) {
-    return List.of(
-        answer.length == 1
-            ? new ScoredExample.Value(Math.pow(answer[0] - label, 2), label, answer[0])
-            : ScoredExample.Choice.of(
-                -Math.log(Math.max(MIN_PROBABILITY, answer[(int) label])), (int) label, answer));
+  private static ScoredRecords grouped(
+      Objective objective, List<int[]> records, IntFunction<ScoredExample> examples) {
+    return new ScoredRecords(
+        objective,
+        records.stream().map(record -> IntStream.of(record).mapToObj(examples).toList()).toList());
+  }
+
+  private static ScoredExample scored(double label, double[] answer) {
+    return answer.length == 1
+        ? new ScoredExample.Value(Math.pow(answer[0] - label, 2), label, answer[0])
+        : ScoredExample.Choice.of(
+            -Math.log(Math.max(MIN_PROBABILITY, answer[(int) label])), (int) label, answer);
   }
 }

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 /**
  * Which subgroup each record of a test set is in.
  *
- * @param values of each record: its one value in the column, or one for each image of a patient
+ * @param values of each record: its one value in the column, or one for each of its examples
  */
 public record Subgroups(String column, List<List<String>> values) {
   private static final int MAX_SUBGROUPS = 100;
@@ -51,6 +51,12 @@ public record Subgroups(String column, List<List<String>> values) {
     return new Subgroups(
         column,
         records.stream().map(record -> IntStream.of(record).mapToObj(valueOf).toList()).toList());
+  }
+
+  /** The same for records that list places among these rows of a table. */
+  public static Subgroups ofRows(String column, List<int[]> records, Table table, int[] rows) {
+    IntFunction<String> cells = cells(table, column);
+    return of(column, records, place -> cells.apply(rows[place]));
   }
 
   /** The cells of a column by row, also of the table that lists a table's images. */

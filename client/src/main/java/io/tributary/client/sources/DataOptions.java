@@ -5,9 +5,11 @@ import io.tributary.client.SiteConfig;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Resize;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.files.DataFiles;
 import io.tributary.client.data.files.FileFormats;
 import io.tributary.client.data.images.ImageCorpus;
+import io.tributary.client.data.tables.Table;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;
@@ -80,6 +82,16 @@ public record DataOptions(
    */
   public DataSource table(Path path, boolean persons) {
     return table(path, persons, atSite(path));
+  }
+
+  /** Reads a table to score. It may lack the column of persons that the site's own has. */
+  public Table testTable(Path path, Function<DataSource, Table> reader) {
+    Table table = reader.apply(table(path, false));
+    DataSource asAtSite = table(path, true);
+    return asAtSite.person() != null
+            && Vocabulary.ofNames(table.names()).indexOf(asAtSite.person()) >= 0
+        ? reader.apply(asAtSite)
+        : table;
   }
 
   /** Gives each file of a directory its own format, and the keys that hold for that directory. */

@@ -154,22 +154,6 @@ final class DataReportTest {
   }
 
   @Test
-  void copiesOnBothSidesOfRunningTextAreCounted() throws Exception {
-    Path texts = Files.createDirectories(directory.resolve("texts"));
-    for (int i = 0; i < 40; i++) {
-      Files.writeString(
-          texts.resolve(i + ".txt"), ("this is text " + i % 20 + ". ").repeat(20 + i % 20));
-    }
-    DataReport report =
-        DataReport.of(site("texts"), job("{preset: gpt-tiny, context-length: 16}", "{}"));
-
-    assertThat(report.copies()).isEqualTo(20);
-    assertThat(report.forJob().copiesAcrossSplit()).isPositive();
-    assertThat(messages(report, Severity.WARNING))
-        .anyMatch(message -> message.contains("texts judge while copies of them are trained on"));
-  }
-
-  @Test
   void everyBadRowIsListedAndTheGoodOnesAreCounted() throws Exception {
     DataReport report =
         DataReport.of(mails("body,kind\na,ham\nshort\nb,spam\n1,2,3\nc,ham\n", ""), classifier());

@@ -6,7 +6,6 @@ import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.DataSource;
-import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.conversations.ConversationFiles;
 import io.tributary.client.data.files.DataFiles;
 import io.tributary.client.data.files.DataProblems;
@@ -17,11 +16,13 @@ import io.tributary.client.data.files.UnreadColumns;
 import io.tributary.client.data.images.ImageCorpus;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
+import io.tributary.client.data.site.UnstatedPersons;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.texts.DataReader;
 import io.tributary.client.data.texts.DataReading;
 import io.tributary.client.data.texts.TextCorpus;
 import io.tributary.client.data.texts.TextDataset;
+import io.tributary.client.draft.RepeatedIds;
 import io.tributary.client.scoring.TestAdvice;
 import io.tributary.client.sources.JobCorpus;
 import io.tributary.client.train.ProgramFile;
@@ -62,6 +63,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a scenario's data, which settles the sites and the partition where it leaves them open. */
@@ -134,6 +136,36 @@ final class ScenarioData {
       return images(job);
     }
     return job.modelConfig() instanceof TextModelConfig ? texts(job) : table(job);
+  }
+
+  /**
+   * Refuses, as a real site does, records whose persons seem to repeat while nobody has said so.
+   * The {@code data.patient-ids} of a table's job says so too.
+   */
+  void requireStatedPersons(JobSpec job, @Nullable SimulatedData records) {
+    Stream<DataProblem> problems =
+        switch (records) {
+          case TableRows rows -> repeatedIds(job, rows).stream();
+          case TableSites apart ->
+              apart.parts().values().stream().flatMap(rows -> repeatedIds(job, rows).stream());
+          case TextRecords _ -> repeatedIds(textSource()).stream();
+          case null, default -> Stream.empty();
+        };
+    UnstatedPersons.require(problems.findFirst());
+  }
+
+  private Optional<DataProblem> repeatedIds(JobSpec job, TableRows rows) {
+    Table table = rows.table();
+    return table.holdsPictures()
+        ? repeatedIds(table.source())
+        : RepeatedIds.in(table, rows.siteColumn())
+            .filter(_ -> job.data().patientIds() == null)
+            .map(column -> UnstatedPersons.problem(table.source().path(), column));
+  }
+
+  private Optional<DataProblem> repeatedIds(DataSource source) {
+    return UnstatedPersons.inFiles(source, scenario.siteColumn, true)
+        .map(column -> UnstatedPersons.problem(source.path(), column));
   }
 
   /** Reads the images of a pretrained model, and takes their natural sites. */
@@ -389,7 +421,7 @@ final class ScenarioData {
     String name = "--test " + path;
     SiteData test =
         job.modelConfig() instanceof TableConfig
-            ? new SiteTable(testTable(path), null)
+            ? new SiteTable(scenario.reading.testTable(path, listener::read), null)
             : TestAdvice.inSimulation(
                 () -> JobCorpus.read(job, testSource(path, job), null, listener::warning));
     ScoringSet records = Datasets.of(job, test).testSet(name, listener::warning);
@@ -413,16 +445,6 @@ final class ScenarioData {
             : test.overlap(((TableRows) options.data()).table());
     shared.ifPresent(found -> overlaps.accept("--test " + path + ": " + found + OVERLAP_ADVICE));
     return test;
-  }
-
-  /** A test set may lack the column of persons that the sites have. */
-  private Table testTable(Path path) {
-    Table table = listener.read(scenario.reading.table(path, false));
-    DataSource asAtSites = scenario.reading.table(path, true);
-    return asAtSites.person() != null
-            && Vocabulary.ofNames(table.names()).indexOf(asAtSites.person()) >= 0
-        ? listener.read(asAtSites)
-        : table;
   }
 
   private DataSource testSource(Path path, JobSpec job) {

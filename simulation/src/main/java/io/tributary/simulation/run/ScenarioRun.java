@@ -28,6 +28,7 @@ import io.tributary.simulation.virtual.Cluster;
 import io.tributary.simulation.virtual.DataWarnings;
 import io.tributary.simulation.virtual.Deal;
 import io.tributary.simulation.virtual.Liars;
+import io.tributary.simulation.virtual.OutDirectory;
 import io.tributary.simulation.virtual.OwnModels;
 import io.tributary.simulation.virtual.Partition;
 import io.tributary.simulation.virtual.SimulatedData;
@@ -192,6 +193,9 @@ public final class ScenarioRun {
     }
     written = Optional.of(submission);
     JobSpec stated = submission.job();
+    if (!OutDirectory.hasRun(out)) { // a begun run goes on as it began
+      data.requireStatedPersons(stated, rows);
+    }
     if (rows != null) {
       rows = rows.forRun(stated, partition, out, this::warn);
     }

@@ -99,6 +99,11 @@ public final class OutDirectory {
     return new OutDirectory(path);
   }
 
+  /** Whether a simulation has begun in this directory. */
+  public static boolean hasRun(Path out) {
+    return Files.exists(out.resolve(IDENTITY));
+  }
+
   private static boolean holdsJob(Path out, JobSpec job) {
     try {
       return AdminClient.orHome(out.resolve("coordinator")).spec(job.name()).equals(job);

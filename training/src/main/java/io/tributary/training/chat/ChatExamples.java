@@ -156,11 +156,11 @@ public final class ChatExamples implements RecordExamples {
     }
     HeldOutSplit split = split(usable, persons, heldOutShare, seed);
     Examples.Filler filler =
-        (i, batch, sequence) -> example(usable[i]).fill(batch, sequence, contextLength);
+        (i, batch, sequence) -> example(i).fill(batch, sequence, contextLength);
     return new ExampleSource.Of(
         contextLength,
-        Examples.of(split.training(), filler),
-        Examples.of(split.heldOut(), filler),
+        Examples.of(IntStream.of(split.training()).map(i -> usable[i]).toArray(), filler),
+        Examples.of(IntStream.of(split.heldOut()).map(i -> usable[i]).toArray(), filler),
         IntStream.of(split.heldOut()).mapToLong(i -> targetCounts[usable[i]]).sum());
   }
 }

@@ -48,23 +48,22 @@ public final class HeldOutSplit {
       highest = draws[i] >= draws[highest] ? i : highest; // another one, if all are equal
     }
     if (heldCount == 0) {
-      move(lowest, persons, held);
+      move(lowest, persons, draws, held);
     } else if (heldCount == held.length && heldOutShare < 1) {
-      move(highest, persons, held);
+      move(highest, persons, draws, held);
     }
     this.heldOut = IntStream.range(0, held.length).filter(i -> held[i]).toArray();
     this.training = IntStream.range(0, held.length).filter(i -> !held[i]).toArray();
   }
 
-  /** Moves a text, with all others of its person, to the side that is empty. */
-  private static void move(int text, RecordPersons persons, boolean[] held) {
-    long person = persons.get(text);
-    int[] own =
-        person == RecordPersons.NOBODY
-            ? new int[] {text}
-            : IntStream.range(0, held.length).filter(i -> persons.get(i) == person).toArray();
-    if (person != RecordPersons.NOBODY && own.length == held.length) {
-      throw new IllegalArgumentException(ONE_PERSON);
+  /** Moves a text, with all others of its person or with its copies, to the side that is empty. */
+  private static void move(int text, RecordPersons persons, double[] draws, boolean[] held) {
+    int[] own = IntStream.range(0, held.length).filter(i -> draws[i] == draws[text]).toArray();
+    if (own.length == held.length) {
+      if (persons.get(text) != RecordPersons.NOBODY) {
+        throw new IllegalArgumentException(ONE_PERSON);
+      }
+      own = new int[] {text};
     }
     IntStream.of(own).forEach(i -> held[i] = !held[i]);
   }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntToLongFunction;
+import java.util.function.LongToIntFunction;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Examples that are windows of running text. Where to train and where to evaluate follows from the
@@ -48,6 +50,8 @@ public abstract class WindowExamples implements SplitExamples {
   private final int stride;
   private final int lookahead;
   private List<Region> heldOut = List.of();
+  private List<Region> scored = List.of();
+  private @Nullable LongToIntFunction textAt; // only if whole texts are held out
   private final List<Region> training = new ArrayList<>();
   private final long splitSeed;
   private long heldOutTargets = -1; // until they are counted
@@ -105,22 +109,47 @@ public abstract class WindowExamples implements SplitExamples {
       blocks.add(new Region(start, starts.applyAsLong(each + 1)));
     }
     split(blocks);
+    textAt = at -> texts[firstAbove(at, texts.length, i -> starts.applyAsLong(texts[i] + 1))];
+  }
+
+  /**
+   * Scores no token of these texts, and trains as before. Call it before any example is read.
+   *
+   * @param texts ascending
+   * @param starts as for {@link #holdOut}
+   * @return false, without a change, if nothing would be left to score
+   */
+  public final boolean leaveUnscored(int[] texts, IntToLongFunction starts) {
+    List<Region> left = new ArrayList<>();
+    for (Region block : heldOut) {
+      long from = block.start();
+      for (int i = firstAbove(from, texts.length, at -> starts.applyAsLong(texts[at] + 1));
+          i < texts.length && starts.applyAsLong(texts[i]) < block.end();
+          i++) {
+        add(left, from, starts.applyAsLong(texts[i]));
+        from = starts.applyAsLong(texts[i] + 1);
+      }
+      add(left, from, block.end());
+    }
+    scored = left.isEmpty() ? scored : left;
+    return !left.isEmpty();
   }
 
   private void split(List<Region> blocks) {
     heldOut = blocks;
+    scored = blocks;
     training.clear();
     long start = 0;
     for (Region block : heldOut) {
-      train(start, block.start());
+      add(training, start, block.start());
       start = block.end();
     }
-    train(start, text.size());
+    add(training, start, text.size());
   }
 
-  private void train(long start, long end) {
+  private static void add(List<Region> regions, long start, long end) {
     if (end - start >= 2) { // one token holds nothing to predict from another
-      training.add(new Region(start, end));
+      regions.add(new Region(start, end));
     }
   }
 
@@ -168,12 +197,12 @@ public abstract class WindowExamples implements SplitExamples {
 
   @Override
   public final Examples training(long seed, int epoch) {
-    return examples(trainingWindows(seed, epoch), CounterRandom.deriveSeed(seed, epoch));
+    return examples(trainingWindows(seed, epoch), CounterRandom.deriveSeed(seed, epoch), null);
   }
 
   @Override
   public final Examples heldOut() {
-    return examples(heldOutWindows(), splitSeed);
+    return examples(heldOutWindows(), splitSeed, textAt);
   }
 
   @Override
@@ -197,7 +226,7 @@ public abstract class WindowExamples implements SplitExamples {
 
   /** Windows that cover each held-out block, in order; a single token at its end is left out. */
   List<Window> heldOutWindows() {
-    return joined(heldOut.stream().map(block -> covering(block.start(), block.end())).toList());
+    return joined(scored.stream().map(block -> covering(block.start(), block.end())).toList());
   }
 
   List<Window> covering(long from, long to) {
@@ -275,9 +304,10 @@ public abstract class WindowExamples implements SplitExamples {
     return Math.toIntExact(Math.max(1, (region.size() - lookahead) / stride));
   }
 
-  private Examples examples(List<Window> windows, long seed) {
+  private Examples examples(List<Window> windows, long seed, @Nullable LongToIntFunction texts) {
     return Examples.of(
         windows.size(),
+        index -> texts == null ? index : texts.applyAsInt(windows.get(index).start()),
         (index, batch, sequence) -> {
           CounterRandom random =
               new CounterRandom(CounterRandom.deriveSeed(seed, index), EXAMPLE_STREAM);

@@ -39,6 +39,19 @@ public final class ImageGroups {
     this.ids = LongStream.of(all).distinct().count();
   }
 
+  /**
+   * Says whose these images are, whatever a job states. One Patient ID for all is an anonymizer's.
+   */
+  public static RecordPersons persons(SiteImages images, int[] chosen) {
+    if (images.records().arePersons()) {
+      return RecordPersons.of(IntStream.of(chosen).mapToLong(image -> images.get(image).person()));
+    }
+    long[] ids = IntStream.of(chosen).mapToLong(images::patientId).toArray();
+    return LongStream.of(ids).filter(id -> id != 0).distinct().count() > 1
+        ? RecordPersons.of(LongStream.of(ids))
+        : RecordPersons.NONE;
+  }
+
   /** Anonymizers often write the same ID into all files. */
   private boolean hasOneIdForAll() {
     return ids == 1 && 2 * withId > chosen.length;

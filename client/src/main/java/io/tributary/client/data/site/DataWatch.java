@@ -62,7 +62,7 @@ public final class DataWatch implements AutoCloseable {
     this.reading = reading;
     // Before the reading, so that what changes meanwhile is seen as a change.
     this.seen = new Version(FileChanges.look(source, limits), 0);
-    this.first = reading.of(limits, null);
+    this.first = UnstatedPersons.requireNone(source, reading.of(limits, null));
     this.latest = first;
     this.thread =
         new ThreadPoolExecutor(
@@ -217,6 +217,7 @@ public final class DataWatch implements AutoCloseable {
       read =
           reading.of(
               FileChanges.showsAllChanges(source) ? limits.besideOthers() : limits, newest());
+      UnstatedPersons.requireNone(source, read);
       if (!read.tokenizer().equals(first.tokenizer())) {
         why = "the tokenizer has changed, not only the data: start the site again to use them";
       }

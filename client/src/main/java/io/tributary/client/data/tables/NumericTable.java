@@ -41,7 +41,15 @@ public final class NumericTable {
   private final long[] persons; // null without a column of them
   private final RecordPersons byPerson;
 
-  private NumericTable(float[][] features, List<String> labels, double[] targets, long[] persons) {
+  private final Optional<String> repeatedId;
+
+  private NumericTable(
+      float[][] features,
+      List<String> labels,
+      double[] targets,
+      long[] persons,
+      Optional<String> repeatedId) {
+    this.repeatedId = repeatedId;
     this.persons = persons;
     this.byPerson = persons == null ? RecordPersons.NONE : RecordPersons.of(LongStream.of(persons));
     this.targets = targets;
@@ -187,7 +195,8 @@ public final class NumericTable {
         features,
         List.of(labels),
         targets,
-        person < 0 ? null : IntStream.of(rows).mapToLong(table::person).toArray());
+        person < 0 ? null : IntStream.of(rows).mapToLong(table::person).toArray(),
+        rows.length == table.rows() ? table.repeatedId(row -> 0) : Optional.empty());
   }
 
   /** How many rows there are. */
@@ -203,6 +212,11 @@ public final class NumericTable {
    */
   public NumericExamples examples(List<String> classes) {
     return new NumericExamples(features, classes == null ? numbers() : oneHot(classes));
+  }
+
+  /** See {@link Table#repeatedId}. It is empty for a part of a table. */
+  public Optional<String> repeatedId() {
+    return repeatedId;
   }
 
   /** Says whose each row is. */

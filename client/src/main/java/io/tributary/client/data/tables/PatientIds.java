@@ -9,6 +9,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -17,10 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells the persons of a table apart by a column whose name says that it identifies them. */
 public final class PatientIds {
+  /** The {@link #words} of a column that can hardly hold anything but the ids of persons. */
+  public static final Pattern EVIDENT_ID =
+      Pattern.compile(
+          "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|client|member|user|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)");
+
   /** The {@link #words} of a column of ids. */
   public static final Pattern ID =
-      Pattern.compile(
-          "(.* )?((pat|pt|patient|patienten|subj|usubj|subject|participant|person|customer|client|member|user|nhs) ?(id|no|nr|nbr|num|number|nummer|code|key|identifier|#)|mrn|ssn)|[pe]?id|record id|patient|subject|participant|person");
+      Pattern.compile(EVIDENT_ID + "|[pe]?id|record id|patient|subject|participant|person");
 
   private static final Pattern OWN_NAME =
       Pattern.compile("(full|patient|patienten|pat|pt|customer)? ?name");
@@ -29,12 +35,14 @@ public final class PatientIds {
   /** A column "patient" may also say yes or no. */
   private static final int MIN_PERSONS = 10;
 
+  private final List<String> names;
   private final int[] columns;
   private final long[][] ids;
   private int rows;
   private long @Nullable [] chosen;
 
   public PatientIds(List<String> names) {
+    this.names = List.copyOf(names);
     columns = IntStream.range(0, names.size()).filter(c -> identifies(names.get(c))).toArray();
     ids = new long[columns.length][0];
   }
@@ -76,6 +84,28 @@ public final class PatientIds {
               .orElse(new long[0]);
     }
     return chosen.length == 0 ? row + 1L : chosen[row];
+  }
+
+  /**
+   * Names a column of ids in which one repeats within a site. Two values may be yes and no.
+   *
+   * @param site a number that the rows of one site share
+   */
+  Optional<String> repeated(IntToLongFunction site) {
+    return IntStream.range(0, columns.length)
+        .filter(c -> ID.matcher(words(names.get(columns[c]))).matches())
+        .filter(c -> {
+          long persons = persons(ids[c]);
+          return persons > 2 && persons < rows && persons(withSites(ids[c], site)) < rows;
+        })
+        .mapToObj(c -> names.get(columns[c]))
+        .findFirst();
+  }
+
+  private long[] withSites(long[] column, IntToLongFunction site) {
+    return IntStream.range(0, rows)
+        .mapToLong(row -> CounterRandom.deriveSeed(column[row], site.applyAsLong(row)))
+        .toArray();
   }
 
   private long persons(long[] column) {

@@ -17,6 +17,7 @@ import io.tributary.client.data.files.RowReader;
 import io.tributary.client.data.files.Rows;
 import io.tributary.client.data.files.SourceKeys;
 import io.tributary.client.data.files.TableFiles;
+import io.tributary.client.data.images.ImageGroups;
 import io.tributary.client.data.images.Picture;
 import io.tributary.client.data.images.SiteImages;
 import io.tributary.client.data.images.StoredImage;
@@ -29,6 +30,7 @@ import io.tributary.common.model.Feature;
 import io.tributary.common.model.ImageSize;
 import io.tributary.common.model.Label;
 import io.tributary.common.runtime.JavaOptions;
+import io.tributary.training.examples.RecordPersons;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +52,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -656,6 +659,27 @@ public final class Table {
   /** The same, but without that key it goes by a column with a name such as {@code patient_id}. */
   public long patient(int row) {
     return personColumn < 0 ? patients.of(row) : personOfRow[row];
+  }
+
+  /**
+   * Names a column that seems to identify persons, and has one of them twice at a site. It is empty
+   * if the source says who is who.
+   *
+   * @param site a number that the rows of one site share
+   */
+  public Optional<String> repeatedId(IntToLongFunction site) {
+    return source.independentRows() == null ? patients.repeated(site) : Optional.empty();
+  }
+
+  /** Says whose these rows are, as far as the table tells, whatever a job states. */
+  public RecordPersons personsOf(int[] some) {
+    if (holdsPictures()) {
+      return ImageGroups.persons(images(), some);
+    }
+    RecordPersons persons = RecordPersons.of(IntStream.of(some).mapToLong(this::patient));
+    return persons.repeat() && (personColumn >= 0 || repeatedId(row -> 0).isPresent())
+        ? persons
+        : RecordPersons.NONE;
   }
 
   /** The file that a row stands in. */

@@ -173,6 +173,11 @@ public final class TableExamples {
     return training[index];
   }
 
+  /** Returns the rows of the table that {@link #heldOut} has. */
+  public int[] heldOutRows() {
+    return heldOut.clone();
+  }
+
   /** What a model is evaluated on. */
   public ScaledRows heldOut() {
     return reading.scaled(heldOut, config.features());

@@ -72,8 +72,8 @@ public final class EqualTexts {
         IntStream.range(0, originals.length).filter(text -> originals[text] != text).count();
   }
 
-  /** Counts the texts with held-out tokens of which a copy is trained on. */
-  public int acrossSplit(LongBinaryOperator heldOutWithin) {
+  /** Returns the texts with held-out tokens of which a copy is trained on, ascending. */
+  public int[] acrossSplit(LongBinaryOperator heldOutWithin) {
     int[] trainedCopies = new int[originals.length];
     BitSet trained = new BitSet();
     BitSet heldOut = new BitSet();
@@ -84,9 +84,8 @@ public final class EqualTexts {
       trained.set(i, held < text.end() - text.start());
       trainedCopies[originals[i]] += trained.get(i) ? 1 : 0;
     }
-    return (int)
-        heldOut.stream()
-            .filter(i -> trainedCopies[originals[i]] > (trained.get(i) ? 1 : 0))
-            .count();
+    return heldOut.stream()
+        .filter(i -> trainedCopies[originals[i]] > (trained.get(i) ? 1 : 0))
+        .toArray();
   }
 }

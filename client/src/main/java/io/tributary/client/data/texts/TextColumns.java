@@ -92,6 +92,11 @@ public final class TextColumns {
     return Optional.of(Kinds.create(DataSource.class, keys));
   }
 
+  /** Returns the columns of a file of rows, as far as its first rows show them. */
+  public static Set<String> namesIn(Path file, DataSource stated) {
+    return of(file, SourceKeys.formatOf(stated, file), stated).names();
+  }
+
   /** Whether files of no stated format are CoNLL, by the ending or the content of the first. */
   static boolean isConll(DataSource stated, List<Path> files) {
     return stated.format() == null

@@ -40,7 +40,7 @@ final class AnnotatedTextData extends TextData {
 
   @Override
   public Fit fit() {
-    return orRefuse(() -> new Fit(truncated(), 0, byRecord().absent(), misfits().labels()));
+    return orRefuse(() -> new Fit(truncated(), byRecord().absent(), misfits().labels()));
   }
 
   @Override

@@ -57,7 +57,8 @@ final class ConversationData extends TextData {
   /** The released JSON of a comparison calls these records texts. */
   @Override
   public ScoringSet validationSet() {
-    return ScoringSet.OfSequences.of(model, split().examples().heldOut(), super.unit(), false);
+    return ScoringSet.OfSequences.of(
+        model, split().examples().heldOut(), recordPersons(), super.unit(), false);
   }
 
   @Override
@@ -72,7 +73,7 @@ final class ConversationData extends TextData {
 
   @Override
   public Fit fit() {
-    return new Fit(truncated(), 0, List.of(), Map.of());
+    return new Fit(truncated(), List.of(), Map.of());
   }
 
   @Override

@@ -19,7 +19,6 @@ import java.util.Map;
  * @param predictions that an evaluation on the held-out part asks for; null if unknown
  * @param stepsPerRound optimizer steps; null if unknown
  * @param textsCut texts that are longer than a model reads: classification alone
- * @param copiesAcrossSplit held-out texts while a copy of them is trained on
  * @param missingLabels classes of the job that no text here has
  * @param unknownLabels labels here that are no class of the job, with the number of texts of each
  * @param refusal why the site would refuse the job, as the coordinator would hear it, or null
@@ -32,7 +31,6 @@ public record DataForJob(
     Long predictions,
     Long stepsPerRound,
     Integer textsCut,
-    Integer copiesAcrossSplit,
     List<String> missingLabels,
     Map<String, Integer> unknownLabels,
     String refusal) {
@@ -58,7 +56,6 @@ public record DataForJob(
           plan.evaluationExamples(),
           plan.steps(),
           fit.truncated(),
-          fit.copiesAcrossSplit(),
           fit.absentClasses(),
           fit.unknownLabels(),
           null);
@@ -73,7 +70,6 @@ public record DataForJob(
         job.name(),
         job.objective().toString(),
         contextLength,
-        null,
         null,
         null,
         null,

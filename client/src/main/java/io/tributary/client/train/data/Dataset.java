@@ -52,15 +52,10 @@ public abstract class Dataset {
    * How well texts suit a job.
    *
    * @param truncated texts that are longer than the model's context
-   * @param copiesAcrossSplit validation texts of which a copy is trained on
    * @param unknownLabels labels that the job cannot read, with the number of texts of each
    */
-  public record Fit(
-      int truncated,
-      int copiesAcrossSplit,
-      List<String> absentClasses,
-      Map<String, Integer> unknownLabels) {
-    public static final Fit NO_FINDINGS = new Fit(0, 0, List.of(), Map.of());
+  public record Fit(int truncated, List<String> absentClasses, Map<String, Integer> unknownLabels) {
+    public static final Fit NO_FINDINGS = new Fit(0, List.of(), Map.of());
   }
 
   /** What a report says of a job. The counts are null without a split. */
@@ -104,7 +99,7 @@ public abstract class Dataset {
     return recordPersons().groups(count());
   }
 
-  /** Returns whose each record is. Images have groups of their own. */
+  /** Returns whose each record is. */
   RecordPersons recordPersons() {
     return RecordPersons.NONE;
   }

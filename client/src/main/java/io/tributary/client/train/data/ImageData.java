@@ -24,6 +24,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -94,6 +95,11 @@ final class ImageData extends SequenceData implements RecordExamples {
   @Override
   public List<int[]> groups() {
     return new ImageGroups(images, IntStream.range(0, count()), job).all();
+  }
+
+  @Override
+  RecordPersons recordPersons() {
+    return ImageGroups.persons(images, IntStream.range(0, count()).toArray());
   }
 
   @Override

@@ -131,13 +131,13 @@ final class PlainTextData extends TextData {
     double heldOut = rules.heldOutShare();
     long seed = job.seed();
     return switch (job.objective()) {
-      case LANGUAGE_MODEL -> byPerson(new NextTokenExamples(tokens, length, heldOut, seed));
+      case LANGUAGE_MODEL -> unseen(new NextTokenExamples(tokens, length, heldOut, seed));
       case MASKED_LANGUAGE_MODEL ->
-          byPerson(
+          unseen(
               new MaskedExamples(
                   tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed));
       case INFILLING ->
-          byPerson(
+          unseen(
               new InfillingExamples(
                   tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed));
       case CLASSIFICATION -> labelled(texts);
@@ -146,19 +146,31 @@ final class PlainTextData extends TextData {
     };
   }
 
-  /** Holds out all texts of some persons, in place of stretches of the running text. */
-  private SplitExamples byPerson(WindowExamples windows) {
+  /**
+   * Has the validation set measure new text. Where persons repeat, all texts of some are held out
+   * in place of stretches. Otherwise a text is not scored if a copy of it is trained on, and if
+   * that leaves none, whole texts are held out with their copies.
+   */
+  private SplitExamples unseen(WindowExamples windows) {
+    TokenRow tokens = (TokenRow) tokenized().tokens();
+    List<TextRange> texts = tokens.texts();
+    IntToLongFunction starts =
+        text -> text < texts.size() ? texts.get(text).start() : tokens.size();
     RecordPersons persons = recordPersons();
-    if (persons.repeat()) {
-      TokenRow tokens = (TokenRow) tokenized().tokens();
-      List<TextRange> texts = tokens.texts();
-      IntFunction<IntStream> content =
-          i -> LongStream.range(texts.get(i).start(), texts.get(i).end()).mapToInt(tokens::token);
-      windows.holdOut(
-          new HeldOutSplit(count(), content, persons, job.data().heldOutShare(), job.seed())
-              .heldOut(),
-          text -> text < texts.size() ? texts.get(text).start() : tokens.size());
+    if (!persons.repeat()) {
+      EqualTexts equal = new EqualTexts(tokens);
+      int[] copied = equal.acrossSplit(windows::heldOutWithin);
+      boolean allEqual = equal.count() == texts.size() - 1; // then no split can help
+      if (copied.length == 0 || allEqual || windows.leaveUnscored(copied, starts)) {
+        return windows;
+      }
     }
+    IntFunction<IntStream> content =
+        i -> LongStream.range(texts.get(i).start(), texts.get(i).end()).mapToInt(tokens::token);
+    windows.holdOut(
+        new HeldOutSplit(count(), content, persons, job.data().heldOutShare(), job.seed())
+            .heldOut(),
+        starts);
     return windows;
   }
 
@@ -241,7 +253,7 @@ final class PlainTextData extends TextData {
   public Fit fit() {
     TokenizedTexts texts = orRefuse(this::tokenized);
     if (isRunningText()) {
-      return new Fit(0, copiesAcrossSplit(), List.of(), Map.of());
+      return Fit.NO_FINDINGS;
     }
     List<String> classes = job.data().classes();
     Vocabulary known = Vocabulary.ofValues(classes);
@@ -250,17 +262,7 @@ final class PlainTextData extends TextData {
     Map<String, Integer> unknown = texts.labelsBeside(classes);
     return new Fit(
         truncated(),
-        unknown.isEmpty() ? copiesAcrossSplit() : 0,
         classes.stream().filter(name -> !here.contains(known.indexOf(name))).toList(),
         unknown);
-  }
-
-  private int copiesAcrossSplit() {
-    try {
-      return new EqualTexts((TokenRow) tokenized().tokens())
-          .acrossSplit(((SplitExamples) orRefuse(this::examples))::heldOutWithin);
-    } catch (TaskRefusedException thereIsNoSplit) {
-      return 0;
-    }
   }
 }

@@ -204,7 +204,8 @@ public class RowData extends Dataset {
 
   @Override
   public ScoringSet validationSet() {
-    return ScoringSet.OfRows.all(model(), split().heldOut());
+    return ScoringSet.OfRows.all(
+        model(), split().heldOut(), table().personsOf(examples().heldOutRows()));
   }
 
   @Override
@@ -253,7 +254,9 @@ public class RowData extends Dataset {
     Require.that(usable.length > 0, name + " has no row without a missing value");
     TableConfig scaled = TableExamples.scaledHere(model, reading, usable);
     return ScoringSet.OfRows.all(
-        model, reading.scaled(usable, scaled.features()).assembled(model.inputs() + 1));
+        model,
+        reading.scaled(usable, scaled.features()).assembled(model.inputs() + 1),
+        site.table().personsOf(usable));
   }
 
   @Override

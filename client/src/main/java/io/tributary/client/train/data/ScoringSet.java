@@ -10,6 +10,7 @@ import io.tributary.training.engine.TokenBatch;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.examples.Examples;
 import io.tributary.training.examples.RecordExamples;
+import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
@@ -56,6 +57,21 @@ public sealed interface ScoringSet {
     };
   }
 
+  /**
+   * Makes a record of each person's rows or texts, because their errors are not independent.
+   *
+   * @param persons of the indices, by their places
+   */
+  static List<int[]> byPerson(IntStream indices, RecordPersons persons) {
+    if (!persons.repeat()) {
+      return singly(indices);
+    }
+    int[] all = indices.toArray();
+    return persons.groups(all.length).stream()
+        .map(places -> IntStream.of(places).map(place -> all[place]).toArray())
+        .toList();
+  }
+
   static int[] flat(List<int[]> records) {
     return records.stream().flatMapToInt(IntStream::of).toArray();
   }
@@ -63,7 +79,11 @@ public sealed interface ScoringSet {
   /** Rows of numbers or of pixels. */
   record OfRows(TableConfig model, ScaledRows rows, List<int[]> records) implements ScoringSet {
     public static OfRows all(TableConfig model, ScaledRows rows) {
-      return new OfRows(model, rows, singly(IntStream.range(0, rows.count())));
+      return all(model, rows, RecordPersons.NONE);
+    }
+
+    static OfRows all(TableConfig model, ScaledRows rows, RecordPersons persons) {
+      return new OfRows(model, rows, byPerson(IntStream.range(0, rows.count()), persons));
     }
 
     @Override
@@ -125,7 +145,12 @@ public sealed interface ScoringSet {
     private static final int PASSAGES = 50;
 
     /** A job's validation examples. The windows of a tagged text stay one record. */
-    static OfSequences of(TextModelConfig model, Examples examples, String kind, boolean running) {
+    static OfSequences of(
+        TextModelConfig model,
+        Examples examples,
+        RecordPersons persons,
+        String kind,
+        boolean running) {
       TokenBatch one = TokenBatch.of(model, 1);
       IntStream.Builder firsts = IntStream.builder();
       for (int i = 0; i < examples.count(); i++) {
@@ -144,8 +169,26 @@ public sealed interface ScoringSet {
               filled.run();
             }
           };
+      int count = bounds.length - 1;
+      RecordPersons own = persons.select(IntStream.of(bounds).limit(count).map(examples::record));
       return new OfSequences(
-          model, byRecord, singly(IntStream.range(0, bounds.length - 1)), kind, running);
+          model,
+          byRecord,
+          byPerson(IntStream.range(0, count), own),
+          kind,
+          running && !persons.repeat());
+    }
+
+    /** Returns the text of each example that {@link #score} has in each record. */
+    public List<int[]> textsOfExamples() {
+      return model.head().perToken() && !model.head().languageModel()
+          ? records
+          : records.stream()
+              .map(record ->
+                  IntStream.of(record)
+                      .flatMap(text -> IntStream.range(0, windowCount(text)).map(_ -> text))
+                      .toArray())
+              .toList();
     }
 
     @Override
@@ -225,9 +268,13 @@ public sealed interface ScoringSet {
     }
 
     private int windowCount() {
+      return windowCount(flat(records));
+    }
+
+    private int windowCount(int... texts) {
       AtomicInteger total = new AtomicInteger();
       TokenBatch one = TokenBatch.of(model, 1);
-      for (int text : flat(records)) {
+      for (int text : texts) {
         byRecord.fill(text, true, new SplittableRandom(0), one, total::incrementAndGet);
       }
       return total.get();

@@ -81,7 +81,8 @@ abstract class SequenceData extends Dataset {
 
   @Override
   public ScoringSet validationSet() {
-    return ScoringSet.OfSequences.of(model, split().examples().heldOut(), unit(), isRunningText());
+    return ScoringSet.OfSequences.of(
+        model, split().examples().heldOut(), recordPersons(), unit(), isRunningText());
   }
 
   @Override
@@ -112,7 +113,7 @@ abstract class SequenceData extends Dataset {
         byRecord(),
         records,
         unit(),
-        isRunningText() && records.size() < Bootstrap.MIN_RECORDS);
+        isRunningText() && !recordPersons().repeat() && records.size() < Bootstrap.MIN_RECORDS);
   }
 
   /** Warns of a classifier's classes that only one side of the split has. */

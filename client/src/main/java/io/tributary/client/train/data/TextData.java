@@ -148,17 +148,16 @@ abstract class TextData extends SequenceData {
   @Override
   List<int[]> testRecords(String name, Consumer<String> warnings) {
     cuts().forEach(warnings);
-    List<int[]> records =
-        ScoringSet.singly(IntStream.range(0, count()).filter(byRecord()::isUsable));
+    int[] usable = IntStream.range(0, count()).filter(byRecord()::isUsable).toArray();
     Require.that(
-        !records.isEmpty(), name + " has no text with anything to predict: name other data");
+        usable.length > 0, name + " has no text with anything to predict: name other data");
     int read = Math.max(count(), site.records().count());
-    if (records.size() < read) {
+    if (usable.length < read) {
       warnings.accept(
           "%d of %d texts have nothing to predict, and are not scored"
-              .formatted(read - records.size(), read));
+              .formatted(read - usable.length, read));
     }
-    return records;
+    return ScoringSet.byPerson(IntStream.of(usable), recordPersons().select(IntStream.of(usable)));
   }
 
   @Override
@@ -186,11 +185,6 @@ abstract class TextData extends SequenceData {
       others.add(
           "%s of %s texts are longer than the %s tokens that the model reads: their ends are cut off"
               .formatted(fit.truncated(), count(), contextLength()));
-    }
-    if (fit.copiesAcrossSplit() > 0) {
-      others.add(
-          fit.copiesAcrossSplit()
-              + " texts judge while copies of them are trained on: scores look better than they are");
     }
     return withWarnings(found, others);
   }

@@ -46,18 +46,18 @@ final class TextCopiesTest {
     TokenizedTexts texts = texts(List.of("aa", "bb", "aa", "bb", "aa", "cc"));
     byte[] heldOut = "..................".getBytes(StandardCharsets.US_ASCII);
     EqualTexts copies = new EqualTexts(texts.tokens);
-    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isZero();
+    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isEmpty();
     heldOut[0] = 'h';
     heldOut[1] = 'h';
-    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isEqualTo(1);
+    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).hasSize(1);
     heldOut[6] = 'h'; // half of the third text, which is trained on and judges
     heldOut[15] = 'h';
-    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isEqualTo(2);
+    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).hasSize(2);
     heldOut[3] = 'h';
     heldOut[4] = 'h';
     heldOut[9] = 'h';
     heldOut[10] = 'h'; // both copies judge: no harm
-    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).isEqualTo(2);
+    assertThat(copies.acrossSplit((start, end) -> held(heldOut, start, end))).hasSize(2);
   }
 
   private static int held(byte[] heldOut, long start, long end) {

@@ -128,6 +128,18 @@ class SplitByPersonTest {
         .hasMessageContaining("of one person");
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void scoresResampleWholePersons(Kind kind) throws IOException {
+    Dataset data = dataset(kind, 3, 12 * PERSONS, n -> n % PERSONS);
+    assertThat(data.validationSet().unit()).isEqualTo("persons");
+    assertThat(data.validationSet().records()).hasSameSizeAs(letters(data, true));
+    assertThat(data.testSet("it", _ -> {}).records())
+        .hasSize(PERSONS)
+        .allSatisfy(
+            own -> assertThat(IntStream.of(own).map(n -> n % PERSONS)).containsOnly(own[0]));
+  }
+
   @Test
   void personsWithOneRecordEachAreSplitAsRecords() throws IOException {
     assertThat(dataset(Kind.ROWS, 0, PERSONS, n -> n).recordPersons().repeat()).isFalse();
