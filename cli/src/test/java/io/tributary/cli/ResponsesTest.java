@@ -224,6 +224,12 @@ class ResponsesTest {
   }
 
   @Test
+  void aRowsPredictionKeepsItsThinkBlockAsTheCommandsDoes() throws Exception {
+    assertThat(ward.json(200, "/predict", "{'prompt':'Ponder'}").get("prediction").asText())
+        .isEqualTo("<think>\nHm.\n</think>\n\nPerhaps.");
+  }
+
+  @Test
   void aThoughtIsAnItemOfItsOwnAndAFieldInJava() throws Exception {
     JsonNode output =
         thinker

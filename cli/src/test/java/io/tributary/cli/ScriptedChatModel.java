@@ -59,6 +59,7 @@ final class ScriptedChatModel {
                 "\n<tool_call>\n{\"name\": \"beds\", \"arguments\": {\"ward\": \"C4\"}}\n</tool_call>"),
             List.of("seven", "Seven", " are free."),
             List.of("Thanks", "You are welcome."),
+            List.of("Ponder", "<think>\nHm.\n</think>\n\n", "Perhaps."),
             List.of("Triage", "{\"urgency\":", " \"high\"}")));
   }
 
@@ -93,7 +94,7 @@ final class ScriptedChatModel {
       output[trace * WIDTH + trace] = 0.01f;
       head[(CLOSE + cue + 1) * WIDTH + trace] = (float) Math.pow(10, 5 + line);
       for (int piece = cue + 1; piece <= last; piece++) {
-        head[(piece == last ? CLOSE : CLOSE + piece + 1) * WIDTH + piece] = 1e10f;
+        head[(piece == last ? CLOSE : CLOSE + piece + 1) * WIDTH + piece] = 1e11f;
       }
     }
     Map<String, float[]> weights = new TreeMap<>();

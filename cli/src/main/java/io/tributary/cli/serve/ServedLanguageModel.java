@@ -91,7 +91,7 @@ final class ServedLanguageModel implements ServedModel {
       try {
         Fields keys = new Fields(row, "");
         List<ChatStream> answer = start(requestOf(keys).maxTokens(predictedTokens), 1, exchange);
-        answers.add(() -> keys.noteOthers(fields(count(answer), row.hasNonNull("tools"))));
+        answers.add(() -> keys.noteOthers(fields(answer, row.hasNonNull("tools"))));
       } catch (ApiException | UserErrorException e) {
         answers.add(
             () -> AnswerFields.of(new Prediction.Unanswered(String.valueOf(e.getMessage())), ""));
@@ -114,10 +114,12 @@ final class ServedLanguageModel implements ServedModel {
     return request.user(prompt).tools(row.any("tools").map(JsonNode::toString).orElse("[]"));
   }
 
-  private static ObjectNode fields(ChatReply reply, boolean hasTools) {
+  private ObjectNode fields(List<ChatStream> answer, boolean hasTools) {
+    ChatReply reply = count(answer);
     boolean cutOff = reply.ending() == ChatReply.Ending.LENGTH;
     ObjectNode fields =
-        AnswerFields.of(new Prediction.Generation(reply.text(), cutOff, reply.note()), "");
+        AnswerFields.of(
+            new Prediction.Generation(answer.getFirst().prediction(), cutOff, reply.note()), "");
     if (hasTools) {
       fields
           .putArray("tool_calls")

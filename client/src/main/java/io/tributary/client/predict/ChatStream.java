@@ -63,6 +63,11 @@ public final class ChatStream implements AutoCloseable {
     return reply;
   }
 
+  /** Waits for the text as {@code tributary predict} prints it, with its think block. */
+  public String prediction() {
+    return MissingLibraries.explained(() -> answer.message().content());
+  }
+
   private ChatReply whole() {
     GeneratedText text = answer.generated();
     Reply parts = answer.reply();
