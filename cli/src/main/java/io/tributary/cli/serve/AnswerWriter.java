@@ -34,7 +34,7 @@ abstract class AnswerWriter {
   final void write(List<ChatStream> answers, boolean streams, Exchange exchange)
       throws IOException {
     if (!streams) {
-      exchange.send(200, "application/json", whole(answers).toString());
+      sendWhole(whole(answers).toString(), exchange);
       return;
     }
     try (OutputStream opened =
@@ -49,6 +49,16 @@ abstract class AnswerWriter {
         fail(failure);
         throw failure;
       }
+    }
+  }
+
+  /** Sends it as fast as it is read, so that slow readers cannot use up the network's buffers. */
+  static void sendWhole(String json, Exchange exchange) throws IOException {
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    try (OutputStream body =
+        exchange.stream(
+            Map.of("Content-Type", "application/json", "Content-Length", "" + bytes.length))) {
+      body.write(bytes);
     }
   }
 

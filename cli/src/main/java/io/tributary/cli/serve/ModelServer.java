@@ -3,6 +3,7 @@ package io.tributary.cli.serve;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.cli.serve.ServedModel.Api;
 import io.tributary.cli.serve.ServedModel.Work;
@@ -37,7 +38,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ModelServer implements AutoCloseable {
 
   /** That run or wait. Images are large, so fewer of them may. */
-  private static final int MAX_REQUESTS = 128;
+  static final int MAX_REQUESTS = 128;
 
   private static final int MAX_IMAGE_REQUESTS = 16;
   private static final int MAX_IMAGE_BODY_BYTES = 17 << 20;
@@ -47,8 +48,18 @@ public final class ModelServer implements AutoCloseable {
 
   private static final int MAX_ROWS = 10_000;
 
+  /** The tree of a body such as [{},{},{}] is so many times as large. */
+  private static final int HEAP_PER_BODY_BYTE = 64;
+
   /** What nginx counts a request as whose client has left. */
   private static final int CLIENT_LEFT = 499;
+
+  private static final ObjectReader STRICT =
+      Json.MAPPER
+          .reader()
+          .with(
+              DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
+              DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY);
 
   private final Access access;
   private final String name;
@@ -57,6 +68,7 @@ public final class ModelServer implements AutoCloseable {
   private final int maxRequests;
   private final int maxBodyBytes;
   private final Semaphore places;
+  private final HeapShare bodies = new HeapShare();
   private final HttpListener listener;
   private final ServedModel model;
   private final ExecutorService threads = Executors.newCachedThreadPool(Daemons.named("serve"));
@@ -144,7 +156,7 @@ public final class ModelServer implements AutoCloseable {
     return Map.of("id", name, "object", "model", "created", started, "owned_by", "tributary");
   }
 
-  private void predict(JsonNode body, Exchange exchange) {
+  private void predict(JsonNode body, Exchange exchange) throws IOException {
     List<JsonNode> rows = body.isArray() ? body.valueStream().toList() : List.of(body);
     if (rows.size() > MAX_ROWS || !rows.stream().allMatch(JsonNode::isObject)) {
       throw ApiException.invalid(
@@ -164,7 +176,7 @@ public final class ModelServer implements AutoCloseable {
     if (body.isObject() && answers.get(0).path("prediction").isNull()) {
       throw new ApiException(400, "unanswered", answers.get(0).path("note").asText());
     }
-    exchange.send(200, "application/json", Json.of(body.isArray() ? answers : answers.get(0)));
+    AnswerWriter.sendWhole(Json.of(body.isArray() ? answers : answers.get(0)), exchange);
   }
 
   private void metrics(Exchange exchange) {
@@ -218,13 +230,8 @@ public final class ModelServer implements AutoCloseable {
 
   private void answer(Exchange exchange, Work work) {
     try {
-      work.run(
-          Json.MAPPER
-              .reader()
-              .with(
-                  DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
-                  DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
-              .readTree(exchange.body(maxBodyBytes)));
+      byte[] body = exchange.body(maxBodyBytes);
+      bodies.use((long) HEAP_PER_BODY_BYTE * body.length, () -> work.run(STRICT.readTree(body)));
       count(200);
     } catch (Exchange.TooLargeException e) {
       throw new ApiException(413, null, "request_too_large", e.getMessage());

@@ -22,7 +22,7 @@ final class OpenAiRequests {
       List.of("none", "minimal", "low", "medium", "high", "xhigh", "max");
 
   /** A request, the number of its answers, and whether they have log probabilities. */
-  record Asked(ChatRequest request, int answers, boolean withLogprobs) {}
+  record Asked(ChatRequest request, int answers, long maxLogprobs) {}
 
   private OpenAiRequests() {}
 
@@ -191,7 +191,6 @@ final class OpenAiRequests {
         "prompt_cache_key",
         "prompt_cache_options",
         "prompt_cache_retention");
-    return new Asked(
-        alternatives.map(request::logprobs).orElse(request), answers, alternatives.isPresent());
+    return new Asked(alternatives.map(request::logprobs).orElse(request), answers, logprobs);
   }
 }

@@ -26,6 +26,10 @@ import java.util.function.Supplier;
 
 /** The routes of a model that writes text. */
 final class ServedLanguageModel implements ServedModel {
+  /** Bytes, from the score to the text of its JSON. */
+  private static final int HEAP_PER_LOGPROB = 500;
+
+  private final HeapShare logprobs = new HeapShare();
   private final ChatPredictor predictor;
   private final boolean chats;
   private final int predictedTokens;
@@ -64,14 +68,18 @@ final class ServedLanguageModel implements ServedModel {
     AnswerWriter writer =
         api == Api.RESPONSES
             ? new Response(name, body, body.flag("store").orElse(true) ? recent::add : _ -> {})
-            : new Completion(api == Api.CHAT_COMPLETIONS, name, withUsage, asked.withLogprobs());
-    List<ChatStream> answers = start(asked.request(), asked.answers(), exchange);
-    try {
-      writer.write(answers, streams, exchange);
-      count(answers);
-    } finally {
-      answers.forEach(ChatStream::close);
-    }
+            : new Completion(api == Api.CHAT_COMPLETIONS, name, withUsage, asked.maxLogprobs() > 0);
+    logprobs.use(
+        HEAP_PER_LOGPROB * asked.maxLogprobs(),
+        () -> {
+          List<ChatStream> answers = start(asked.request(), asked.answers(), exchange);
+          try {
+            writer.write(answers, streams, exchange);
+            count(answers);
+          } finally {
+            answers.forEach(ChatStream::close);
+          }
+        });
   }
 
   private List<ChatStream> start(ChatRequest request, int count, Exchange exchange) {
