@@ -50,6 +50,7 @@ class ConsortiumIT extends ExampleFederation {
   private static final String LABS = "dataset: labs\n";
 
   private final Map<String, Process> processes = new HashMap<>();
+  private final Map<String, String> refusals = new HashMap<>(); // by job
   private String config = "machine/coordinator.yaml";
 
   @Test
@@ -115,12 +116,16 @@ class ConsortiumIT extends ExampleFederation {
             "no-site",
             "z: no site of this name",
             "labs-at-e",
-            "Declined by e");
+            "(Declined by|without) e");
     for (Map.Entry<String, String> bad : causes.entrySet()) {
-      JobView job = awaitEnd(bad.getKey());
-      assertThat(job.state()).isEqualTo("failed");
-      assertThat(job.reason())
-          .contains(bad.getValue())
+      String cause = refusals.get(bad.getKey());
+      if (cause == null) {
+        JobView job = awaitEnd(bad.getKey());
+        assertThat(job.state()).isEqualTo("failed");
+        cause = job.reason();
+      }
+      assertThat(cause)
+          .containsPattern(bad.getValue())
           .doesNotContainPattern("within \\d"); // no wait ran out
     }
     assertThat(awaitEnd("absent").sites()).isEqualTo(SITES);
@@ -225,11 +230,16 @@ class ConsortiumIT extends ExampleFederation {
     run(0, "job submit --job ~job.yaml --config ~" + config);
   }
 
-  /** Skips the plan, by which {@code job submit} would refuse a job that its sites decline. */
+  /** Submits a bad job. It is refused at once only if enough sites are there to decline it. */
   private void queue(String name, String kind, String column, String keys) {
     String job = "name: " + name + "\n" + kind.formatted(column) + keys;
-    new AdminClient(directory.resolve(config).resolveSibling("home"))
-        .submitBody(job.getBytes(StandardCharsets.UTF_8), uploaded -> {});
+    try {
+      new AdminClient(directory.resolve(config).resolveSibling("home"))
+          .submitBody(job.getBytes(StandardCharsets.UTF_8), uploaded -> {});
+    } catch (UserErrorException e) {
+      assertThat(e.kind()).isEqualTo(UserErrorException.Kind.REFUSED);
+      refusals.put(name, e.getMessage());
+    }
   }
 
   private JobView awaitEnd(String name) throws Exception {

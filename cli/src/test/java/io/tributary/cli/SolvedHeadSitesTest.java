@@ -147,6 +147,11 @@ class SolvedHeadSitesTest extends ExampleFederation {
     JobSpec job = JobFiles.read(directory.resolve("job.yaml"));
     assertThatThrownBy(() -> new AdminClient(directory.resolve("coordinator-home")).submit(job))
         .hasMessageContaining("cannot reach its quorum of 2 without north, south");
+    assertThatThrownBy(() ->
+            new AdminClient(directory.resolve("coordinator-home"))
+                .submitBody(job.toJson(), _ -> {}))
+        .hasMessageContaining("nothing was submitted");
+    assertThat(coordinator.jobs().list().get()).isEmpty();
 
     // Sites may also decline a job that was queued before they came.
     assertThat(coordinator.run(job).get().isCompleted()).isFalse();

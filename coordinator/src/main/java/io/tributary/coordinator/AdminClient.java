@@ -57,6 +57,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -73,6 +74,7 @@ public final class AdminClient implements JobReader {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final String CHECK = "/v1/check";
   private static final String PLAN = "/v1/plan";
+  private static final String JOBS = "/v1/jobs";
 
   /** A check may ask the sites several times, and waits for the slowest each time. */
   private static final int CHECK_TIMEOUT_MILLIS = 60_000;
@@ -148,23 +150,10 @@ public final class AdminClient implements JobReader {
 
   /** The same; {@code uploaded} hears how many bytes of the base model have arrived. */
   public JobView submit(JobSpec job, LongConsumer uploaded) {
-    Submission submission = ReadJobs.submissionOf(job);
-    String refusal;
-    try {
-      refusal = post(PLAN, submission.toJson()).path("refusal").textValue();
-    } catch (UserErrorException toldBySubmitting) {
-      refusal = null;
-    }
-    if (refusal != null) {
-      throw UserErrorException.refused(refusal);
-    }
-    return submit(submission, uploaded);
+    return submit(ReadJobs.submissionOf(job), uploaded);
   }
 
-  /**
-   * Submits a body of {@code POST /v1/jobs}, which can hold the job's stated keys, whatever its
-   * {@link #plan} is.
-   */
+  /** The same for a body of {@code POST /v1/jobs}, which can hold the job's stated keys. */
   public JobView submitBody(byte[] body, LongConsumer uploaded) {
     return submit(Submission.read(body, "the job"), uploaded);
   }
@@ -180,8 +169,7 @@ public final class AdminClient implements JobReader {
     }
 
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))
-        .submit(
-            job.name(), this::jobs, () -> as(post("/v1/jobs", submission.toJson()), JobView.class));
+        .submit(job.name(), this::jobs, () -> as(post(JOBS, submission.toJson()), JobView.class));
   }
 
   @Override
@@ -203,7 +191,7 @@ public final class AdminClient implements JobReader {
 
   @Override
   public List<JobView> jobs() {
-    return List.of(as(get("/v1/jobs"), JobView[].class));
+    return List.of(as(get(JOBS), JobView[].class));
   }
 
   @Override
@@ -374,7 +362,9 @@ public final class AdminClient implements JobReader {
       HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
       http.setConnectTimeout(TIMEOUT_MILLIS);
       http.setReadTimeout(
-          path.equals(CHECK) || path.equals(PLAN) ? CHECK_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+          method.equals("POST") && Set.of(CHECK, PLAN, JOBS).contains(path)
+              ? CHECK_TIMEOUT_MILLIS
+              : TIMEOUT_MILLIS);
       http.setRequestMethod(method);
       http.setRequestProperty("Authorization", "Bearer " + token);
       if (method.equals("POST")) {

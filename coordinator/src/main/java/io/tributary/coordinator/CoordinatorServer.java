@@ -179,7 +179,10 @@ public final class CoordinatorServer implements AutoCloseable {
           part(
               new AdminServer(
                   core.jobs(),
-                  (job, who) -> servedJobs().submit(job, who),
+                  (job, who) ->
+                      core.sites()
+                          .requireTakers(job)
+                          .thenCompose(_ -> servedJobs().submit(job, who)),
                   core.sites(),
                   name -> new LiveSheet(ledger, name, own.root()),
                   () -> serving && !core.failed().isDone(),

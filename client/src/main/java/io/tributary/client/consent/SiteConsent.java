@@ -227,7 +227,7 @@ public final class SiteConsent {
       }
       finding = examiner.examine(run.id, run.digest, run.job);
       if (finding.kind() == Kind.FITS || finding.kind() == Kind.UNFIT_RECORDS) {
-        findLabels(run, finding);
+        findLabels(run.digest, run.job, finding.declines());
         askSteward(run.job, run.digest, run.json, run.submittedBy);
       }
       if (approvals != null && !finding.declines() && !needsApproval(run.digest)) {
@@ -257,23 +257,33 @@ public final class SiteConsent {
   }
 
   /** A private job leaves records with other labels out, so it fits in spite of them. */
-  private void findLabels(AnnouncedRun run, Finding finding) {
-    SitePolicy policy = datasets.policyFor(run.job);
+  private void findLabels(Digest digest, JobSpec job, boolean declines) {
+    SitePolicy policy = datasets.policyFor(job);
     try {
-      if (labels != null
-          && (needsApproval(run.digest) || Boolean.TRUE.equals(policy.sendLabels()))) {
+      if (labels != null && (needsApproval(digest) || Boolean.TRUE.equals(policy.sendLabels()))) {
         labels.found(
-            run.digest.hex(),
-            run.job.name(),
-            finding.declines() || run.job.protectsRecords()
-                ? examiner.unknownLabels(run.job)
-                : Map.of(),
+            digest.hex(),
+            job.name(),
+            declines || job.protectsRecords() ? examiner.unknownLabels(job) : Map.of(),
             policy,
-            run.job.protectsRecords() || hasBudget.test(run.job));
+            job.protectsRecords() || hasBudget.test(job));
       }
     } catch (UserErrorException e) { // the answer to the job must not depend on the labels
-      LOG.warn("run={} the labels that it lacks are not kept: {}", run.id, e.getMessage());
+      LOG.warn("job={} the labels that it lacks are not kept: {}", job.name(), e.getMessage());
     }
+  }
+
+  /**
+   * Returns the labels that may leave for a job which this site's records rule out. Such a job may
+   * never be queued, so the refusal is their only way.
+   */
+  public Set<String> labelsToSend(byte[] json, JobSpec job) {
+    if (labels == null || examiner.objection(job).isPresent()) {
+      return Set.of();
+    }
+    Digest digest = Digest.sha256(json);
+    findLabels(digest, job, /* declines= */ true);
+    return labels.sent(digest.hex());
   }
 
   /** Takes what a task has shown. Returns false if the coordinator has not asked about its run. */
@@ -282,7 +292,7 @@ public final class SiteConsent {
     if (run != null) {
       found(run, finding.get());
       if (run.finding().kind() == Kind.UNFIT_RECORDS) {
-        findLabels(run, run.finding());
+        findLabels(run.digest, run.job, /* declines= */ true);
       }
     }
     return run != null;

@@ -26,6 +26,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.TransformerConfig;
@@ -47,6 +48,7 @@ import java.time.Clock;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -308,12 +310,12 @@ public final class TaskAdmission implements JobExaminer {
   /**
    * Says whether this site would train a job.
    *
-   * @param objection of its steward, its quiet hours or its file, which spares reading the data
    * @return empty if it may wait, and its texts are still being tokenized
    */
-  Optional<Envelope> answer(
-      CheckRequest request, Optional<SiteConsent.Answer> objection, boolean mayWait) {
+  Optional<Envelope> answer(CheckRequest request, SiteConsent consent, boolean mayWait) {
     byte[] jobJson = request.getJobJson().toByteArray();
+    // That of its steward, its quiet hours or its file spares reading the data.
+    Optional<SiteConsent.Answer> objection = consent.objection(jobJson, !request.getTentative());
     try {
       JobSpec job = JobSpec.fromJson(jobJson);
       CheckAnswers answers = new CheckAnswers(job, datasets.policyFor(job), () -> describable(job));
@@ -330,6 +332,13 @@ public final class TaskAdmission implements JobExaminer {
           return Optional.empty();
         }
         answer = answers.of(checked, request.getWantsValues(), gate);
+        Set<String> labels =
+            checked.kind() == Kind.UNFIT_RECORDS ? consent.labelsToSend(jobJson, job) : Set.of();
+        if (!labels.isEmpty()) {
+          answer.setReason(
+              "the job lacks its labels %s; %s"
+                  .formatted(JobClasses.listed(labels), answer.getReason()));
+        }
         LOG.info(
             "job={} the coordinator asks whether this site could take part: {}",
             job.name(),

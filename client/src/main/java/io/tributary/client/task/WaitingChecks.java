@@ -46,11 +46,7 @@ final class WaitingChecks {
   }
 
   private boolean answered(CheckRequest request, boolean mayWait) {
-    Optional<Envelope> answer =
-        admission.answer(
-            request,
-            consent.objection(request.getJobJson().toByteArray(), !request.getTentative()),
-            mayWait);
+    Optional<Envelope> answer = admission.answer(request, consent, mayWait);
     answer.ifPresent(send);
     return answer.isPresent();
   }

@@ -390,7 +390,7 @@ final class AdminApi {
                           FileDigests.of(job));
                   return view;
                 }),
-            CHANGE_TIMEOUT_MILLIS,
+            Sites.PLAN_MILLIS + CHANGE_TIMEOUT_MILLIS,
             201)
         .orElseGet(() ->
             Answer.error(

@@ -2,6 +2,7 @@ package io.tributary.coordinator.scheduling;
 
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.receipts.LogEntry;
@@ -209,6 +210,25 @@ public final class Sites {
                 .survey
                 .preview(intake.completed(job), asksStewards)
                 .thenApply(plan -> PlanView.of(plan, job)));
+  }
+
+  /**
+   * Fails if so many sites decline a new job for good that it cannot reach its quorum. Any other
+   * trouble is left to the submission, which also tells a repeated one that its name is taken.
+   */
+  public CompletableFuture<Void> requireTakers(Submission job) {
+    return OwnerThread.<PlanView>ask(
+            owner,
+            () ->
+                ledger.jobNamed(job.job().name()).isPresent()
+                    ? CompletableFuture.completedFuture(null)
+                    : plan(job, false))
+        .handle((plan, trouble) -> plan == null ? null : plan.refusal())
+        .thenAccept(refusal -> {
+          if (refusal != null) {
+            throw UserErrorException.refused(refusal);
+          }
+        });
   }
 
   // ---- what sites do ----

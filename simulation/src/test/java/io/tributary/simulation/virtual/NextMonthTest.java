@@ -231,13 +231,17 @@ class NextMonthTest extends Consortium {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aPolicySendsOnlyLabelsWithEnoughRecords(boolean sends) throws IOException {
+  void aPolicySendsOnlyLabelsWithEnoughRecords(boolean sends) throws Exception {
     policyOfD = SitePolicy.builder().sendLabels(sends).listNames(true).build();
     labels.put("d", "zzx".repeat(10) + "q");
     begin("job", "from: tiny", "x, y", "");
     time.advance(5_000);
     assertThat(new StoredRemarks(directory).labels(row().runId()))
         .isEqualTo(sends ? List.of("z") : List.of());
+
+    // A job that is refused is never queued.
+    String refusal = planOf(Kinds.with(row().spec(), "name", "other")).checks().get("d").refusal();
+    assertThat(refusal.contains("lacks its labels z;")).as(refusal).isEqualTo(sends);
   }
 
   @Test
