@@ -317,6 +317,20 @@ class JoinTest {
   }
 
   @Test
+  void thePrintedConfigurationHasTheDefaultBudget() throws IOException {
+    String file =
+        "{coordinator: {host: h, port: 1}, home: h, tls: {certificate: c, key: k, ca: a}, data: t.csv, policy: {require: %s}}";
+    String print = "client start --print-config --config ~site.yaml";
+    Files.writeString(directory.resolve("site.yaml"), file.formatted("secure-aggregation"));
+    String printed = run(0, print);
+    assertThat(printed).contains("epsilon: 8.0", "secure-aggregation");
+    Files.writeString(directory.resolve("site.yaml"), printed);
+    assertThat(run(0, print)).isEqualTo(printed);
+    Files.writeString(directory.resolve("site.yaml"), file.formatted("nothing"));
+    assertThat(run(0, print)).doesNotContain("epsilon");
+  }
+
+  @Test
   void aJavaProgramJoinsWithoutTheCommand() {
     String invitation =
         run(0, "certs invite --dir ~pki --address THERE --site north")

@@ -17,6 +17,7 @@ import io.tributary.cli.progress.SiteLine;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.agent.AgentEnding;
 import io.tributary.client.agent.ClientHost;
+import io.tributary.client.config.DatasetNames;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.ApprovalFiles;
 import io.tributary.client.consent.Approvals;
@@ -116,6 +117,7 @@ final class ClientCommand extends Noun {
       if (printConfig) {
         for (Path config : configs) {
           SiteConfig site = SiteConfig.read(config);
+          site = Kinds.with(site, "privacy", site.budgets().covering(DatasetNames.DEFAULT));
           out()
               .print(
                   ConfigReader.toYaml(
