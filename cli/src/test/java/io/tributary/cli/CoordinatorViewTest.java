@@ -295,12 +295,6 @@ class CoordinatorViewTest extends ExampleFederation {
       assertThat(scored.at("/rightAnswers/total").asInt()).isGreaterThan(30);
       return;
     }
-    if (kind == Kind.VALIDATION) { // it has no masks, so only the main scores add up
-      assertThat(scored.path("scores").isObject()).isFalse();
-      assertThat(scored.findValues("mainScore")).hasSize(3);
-      assertThat(run(0, "job show a" + CONFIG)).containsPattern("(?m)^east +\\d+ +[\\d.]+");
-      return;
-    }
     assertThat(scored.at("/scores/examples")).isEqualTo(scored.path("exampleCount"));
     if (kind.objective == Objective.REGRESSION) {
       assertThat(run(0, "job show a" + CONFIG))

@@ -59,11 +59,16 @@ public final class ClosingTotal {
     return job.masksUpdates()
             && job.privacy().leastCell() != null
             && !Trait.POOLED_CELLS.holdsFor(job)
-            && !job.evaluatesOnTest()
-            && !job.countsRightTokens()
-            && (job.objective() == Objective.REGRESSION || job.data().classNames() != null)
+            && suits(job)
         ? Optional.of(new ClosingTotal(job)).filter(total -> total.values().bytes() <= MAX_BYTES)
         : Optional.empty();
+  }
+
+  /** Whether a job's sites have scores that leave only in such a total, if they require masks. */
+  public static boolean suits(JobSpec job) {
+    return !job.evaluatesOnTest()
+        && !job.countsRightTokens()
+        && (job.objective() == Objective.REGRESSION || job.data().classNames() != null);
   }
 
   private int wideWords() {

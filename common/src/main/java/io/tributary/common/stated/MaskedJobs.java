@@ -6,6 +6,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
+import io.tributary.common.program.ClosingTotal;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -22,9 +23,14 @@ public final class MaskedJobs {
 
   private MaskedJobs() {}
 
-  /** Whether a job sends updates or sums with neither noise nor masks. */
+  /** Whether a job without noise sends updates, sums or scores that masks would cover. */
+  public static boolean suit(JobSpec job) {
+    return !job.protectsRecords() && (job.rounds() > 0 || ClosingTotal.suits(job));
+  }
+
+  /** Whether masks {@link #suit} a job that has none. */
   public static boolean isPlain(JobSpec job) {
-    return job.rounds() > 0 && !job.protectsRecords() && !job.masksUpdates();
+    return suit(job) && !job.masksUpdates();
   }
 
   /** Returns what rules masks out for a plain job, and what to change. */

@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.job.ValidationJob;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
@@ -73,7 +74,9 @@ final class RoundZero {
     this.absent = absent;
     this.halted = halted;
     this.startedMillis = context.now();
-    this.quorum = context.spec().round().quorum();
+    // The quorum that masks have raised is only that of a validation's total.
+    JobSpec job = context.spec();
+    this.quorum = ValidationJob.isOne(job) && job.masksUpdates() ? 1 : job.round().quorum();
   }
 
   int quorum() {

@@ -129,7 +129,13 @@ public final class Planner {
     Plan.Decided masked =
         decide(submitted, withPooledCells(MaskedJobs.of(submitted)), Optional.empty());
     boolean wins = !required.wonBy(masked.outline().job(), masked.outline().answers()).isEmpty();
-    if (wins && masked instanceof Plan.Run) {
+    // Every site can take a validation without masks, so they must cost it none.
+    if (submitted.job().rounds() == 0
+        && !(wins
+            && masked instanceof Plan.Run
+            && askDraft(submitted).holdFor(masked.outline().answers()))) {
+      return decide(submitted, submitted, Optional.empty());
+    } else if (wins && masked instanceof Plan.Run) {
       return masked;
     }
     Plan.Decided plain =

@@ -13,9 +13,9 @@ record Requirements(List<Facts.Site> sites) {
   private static final String ADD_NOISE =
       "differential privacy. Add `privacy: {protect: record, epsilon: E, delta: 1.0e-6}` to the job, with an epsilon E that the budgets allow";
 
-  /** Returns the sites that take a job without noise only under masks. */
+  /** Returns the sites that take a job without noise, or give all its scores, only under masks. */
   List<Facts.Site> needingMasks(JobSpec job) {
-    return job.rounds() == 0 || job.protectsRecords()
+    return !MaskedJobs.suit(job)
         ? List.of()
         : sites.stream()
             .filter(site ->
@@ -53,7 +53,7 @@ record Requirements(List<Facts.Site> sites) {
   List<PlanNote> unmet(JobSpec job, Answers answers, Optional<String> whyNoMasks) {
     boolean takesNoise = job.rounds() > 0 && !job.protectsRecords() && !job.method().isAnalysis();
     return Stream.concat(
-            whyNoMasks.filter(any -> MaskedJobs.isPlain(job)).stream()
+            whyNoMasks.filter(any -> job.rounds() > 0 && MaskedJobs.isPlain(job)).stream()
                 .flatMap(why ->
                     lost(
                         job,
