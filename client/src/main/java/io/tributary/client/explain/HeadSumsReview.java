@@ -22,7 +22,7 @@ final class HeadSumsReview {
                 ? " "
                     + Disclosure.POOLED_COUNTS.text()
                     + " "
-                    + Disclosure.OWN_SCORES.text()
+                    + Disclosure.ROLL_CALL.text()
                     + " "
                     + Disclosure.MAIN_SCORE.text()
                 : ""),

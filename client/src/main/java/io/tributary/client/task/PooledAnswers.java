@@ -44,8 +44,12 @@ final class PooledAnswers {
             default -> new long[0];
           };
       long[] upload = Arrays.copyOf(words, words.length + 1);
-      if (order.stage().kind() == Stage.Kind.ROLL_CALL && policy.require() != Requirement.NOTHING) {
-        upload[0] = 1; // so that the solve waits for this site if it is lost
+      if (order.stage().kind() == Stage.Kind.ROLL_CALL) {
+        upload[0] =
+            PooledState.atRollCall(
+                policy.require() != Requirement.NOTHING,
+                !PolicyChecks.lets(policy, MetricNames.LOSS)
+                    || !PolicyChecks.lets(policy, MetricNames.SCORES));
       }
       return new PooledTableProgram(job).format().split(upload);
     } catch (SumsRefusedException e) {

@@ -23,6 +23,7 @@ public enum Disclosure {
       "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
       "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
+  /** Only the histories of earlier releases have it, like {@link #PROSE}. */
   OWN_SCORES(
       "With privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether a site refuses similar rows leaves only in a masked sum."),
   ANALYSIS_SUMS("An analysis sends exact counts and sums, and boosted trees send histograms."),
@@ -68,7 +69,9 @@ public enum Disclosure {
   REQUIREMENT(
       "A site tells what it requires, whether it still reads its data, and whether a job is a near repeat."),
   MAIN_SCORE(
-      "A site that requires secure aggregation tells only its loss and one main score, over at least 10 records. With privacy.least-cell, its other scores leave in one masked sum.");
+      "A site that requires secure aggregation tells only its loss and one main score, over at least 10 records. With privacy.least-cell, its other scores leave in one masked sum."),
+  ROLL_CALL(
+      "For a table with privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether it requires anything, and whether it withholds scores, leaves in a masked sum.");
 
   private final String text;
 
@@ -155,7 +158,7 @@ public enum Disclosure {
                     ? List.<Disclosure>of()
                     : ofValidation(noisy, ClosingTotal.of(job).isEmpty()),
             ofAnyRelease(noisy),
-            Trait.POOLED_CELLS.holdsFor(job) ? List.of(OWN_SCORES) : List.<Disclosure>of(),
+            Trait.POOLED_CELLS.holdsFor(job) ? List.of(ROLL_CALL) : List.<Disclosure>of(),
             ofData(job),
             job.masksUpdates() && job.privacy().leastCell() != null
                 ? List.of(MAIN_SCORE)

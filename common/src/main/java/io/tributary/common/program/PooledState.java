@@ -26,10 +26,11 @@ public final class PooledState implements SolverState {
   /** The most exchanges from one roll call on. */
   public static final int MAX_EXCHANGES = HeadSolver.MAX_EXCHANGES + 4;
 
+  /** The formats have the same fields. Their number adds the two flags below to this one. */
   private static final int FORMAT = 1;
 
-  /** The same fields, of a solve that waits for a lost site. */
-  private static final int WAITING_FORMAT = 2;
+  private static final int WAITS = 1;
+  private static final int UNSCORED = 2;
 
   private static final int PIECES = 3;
 
@@ -43,6 +44,7 @@ public final class PooledState implements SolverState {
   private long seed;
   private boolean done;
   private boolean waits;
+  private boolean unscored; // a total without some site's scores could be of fewer than three
 
   public PooledState(JobSpec job) {
     this.job = job;
@@ -76,6 +78,11 @@ public final class PooledState implements SolverState {
             .sum();
   }
 
+  /** Returns what a site adds at the roll call: one count in each half of a word. */
+  public static long atRollCall(boolean requiresAnything, boolean withholdsScores) {
+    return (requiresAnything ? 1 : 0) + (withholdsScores ? 1L << Integer.SIZE : 0);
+  }
+
   /** A site notices by it that two solves have other sites. */
   private static long seedOf(JobSpec job, List<String> sites) {
     return CounterRandom.deriveSeed(job.seed(), CounterRandom.streamOf(sites.toString()));
@@ -98,11 +105,12 @@ public final class PooledState implements SolverState {
 
   @Override
   public void store(StoredFields fields) throws IOException {
-    int format = fields.count(waits ? WAITING_FORMAT : FORMAT);
-    waits = format == WAITING_FORMAT;
-    if (format != FORMAT && !waits) {
+    int flags = fields.count(FORMAT + (waits ? WAITS : 0) + (unscored ? UNSCORED : 0)) - FORMAT;
+    if (flags < 0 || flags > WAITS + UNSCORED) {
       throw new IOException("the state of the table's solver is of a newer version of Tributary");
     }
+    waits = (flags & WAITS) != 0;
+    unscored = (flags & UNSCORED) != 0;
     next = fields.choice(next);
     exchange = fields.count(exchange);
     seed = fields.whole(seed);
@@ -148,7 +156,9 @@ public final class PooledState implements SolverState {
     for (int i = 0; done && i < scores.length; i++) {
       words[i / PIECES] |= (long) scores[i] << (i % PIECES * StoredFields.PIECE_BITS);
     }
-    return done ? Optional.of(SummedScores.read(words, classes(job))) : Optional.empty();
+    return done && !unscored
+        ? Optional.of(SummedScores.read(words, classes(job)))
+        : Optional.empty();
   }
 
   /** Forgets a solve that has lost a site, and returns the head that it began with. */
@@ -167,7 +177,8 @@ public final class PooledState implements SolverState {
       case ROLL_CALL -> {
         first = offered;
         seed = seedOf(job, sites);
-        waits |= total[0] != 0;
+        waits |= (int) total[0] != 0;
+        unscored = total[0] >>> Integer.SIZE != 0;
         next = Stage.Kind.CLASSES;
       }
       case CLASSES, CELLS -> {
@@ -196,6 +207,7 @@ public final class PooledState implements SolverState {
                 : solver.phase() == HeadSolver.Phase.CENSUS
                     ? Stage.Kind.CENSUS
                     : Stage.Kind.GRADIENT;
+        done = unscored && next == Stage.Kind.SCORES;
         return head;
       }
     }

@@ -32,7 +32,9 @@ class DisclosureTest {
             .toList();
     assertThat(items)
         .zipSatisfy(
-            Stream.of(Disclosure.values()).filter(each -> each != Disclosure.PROSE).toList(),
+            Stream.of(Disclosure.values())
+                .filter(each -> each != Disclosure.PROSE && each != Disclosure.OWN_SCORES)
+                .toList(),
             (item, each) -> assertThat(item).startsWith("- " + each.text()));
   }
 

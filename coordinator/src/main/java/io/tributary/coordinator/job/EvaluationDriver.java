@@ -5,6 +5,7 @@ import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.measures.Measure;
+import io.tributary.common.program.Trait;
 import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
@@ -128,6 +129,18 @@ final class EvaluationDriver extends Phase {
 
   private void reported(SiteName site, EvaluationReport report) {
     context.activity().stopped(site, context.now());
+    if (plan.round() > 0
+        && Trait.POOLED_CELLS.holdsFor(context.spec())
+        && model.scores().isEmpty()
+        && report.getLossTotal() == 0) { // which stands for a loss that is only for a total
+      handle(
+          new RoundEvent.TaskRefused(
+              context.now(),
+              site,
+              EvaluationMachine.ATTEMPT,
+              "it gives scores only in a total, and another site's policy.metrics rules that out"));
+      return;
+    }
     EvaluationEvent event;
     try {
       HeldOutLoss loss =
