@@ -159,6 +159,9 @@ public interface ClientStorage {
     return false;
   }
 
+  /** Notes that a task is this site's first masked exchange, although its run has had others. */
+  default void joinsSolve(TaskId task) {}
+
   /** Refuses a masked exchange on other records than the first one of its run. */
   default void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {}
 

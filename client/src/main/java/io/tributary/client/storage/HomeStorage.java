@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +71,7 @@ public final class HomeStorage implements ClientStorage {
   private final OwnScores ownScores = new OwnScores();
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
+  private volatile @Nullable TaskId joining;
 
   public HomeStorage(
       SiteHome home,
@@ -311,10 +313,17 @@ public final class HomeStorage implements ClientStorage {
   }
 
   @Override
+  public void joinsSolve(TaskId task) {
+    joining = task;
+  }
+
+  @Override
   public void requireSameRecords(TaskOrder order, long fingerprint) throws IOException {
     Path file = home.summedRecords(order.id().runId());
     byte[] now = ByteBuffer.allocate(Long.BYTES).putLong(fingerprint).array();
-    if ((order.id().round() == 1 || order.stage().kind() == Stage.Kind.ROLL_CALL)
+    if ((order.id().round() == 1
+            || order.stage().kind() == Stage.Kind.ROLL_CALL
+            || order.id().equals(joining))
         && Files.notExists(file)) {
       DurableFiles.createOwnerOnlyDirectories(file.getParent());
       DurableFiles.writeOwnerOnly(file, now);

@@ -520,6 +520,9 @@ public final class ClientTasks {
 
   private void begin(ClientTask task, TaskOffer offer, Manifest model) {
     task.stage = Stage.of(offer);
+    if (offer.getJoinsSolve()) {
+      storage.joinsSolve(task.id);
+    }
     task.diskBytes = 2 * model.totalBytes();
     byte[] job = offer.getJobJson().toByteArray();
     Optional<String> objection = consent.objection(job);

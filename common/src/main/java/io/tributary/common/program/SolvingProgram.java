@@ -92,15 +92,15 @@ public record SolvingProgram(JobSpec job) implements RoundProgram {
 
   /**
    * A solve keeps the sites of its census, because its steps must descend one function. Under
-   * secure aggregation all solves keep those of the first census: two sums of the same vectors, one
-   * without some site, would give that site's own.
+   * secure aggregation a later census keeps those of the first solve: two sums of the same vectors,
+   * one without some site, would give that site's own.
    */
   private RoundStep.SiteRule sites(int sequence, Stage stage) {
     if (sequence == 1 || (stage.isCensus() && !job.masksUpdates())) {
       return new RoundStep.Present(maxSites());
     }
     boolean waits = HeadState.waitsForSites(job, stage.round());
-    return new RoundStep.SameAs(job.masksUpdates() && !waits ? 1 : sequence - 1, waits);
+    return new RoundStep.SameAs(stage.isCensus() && !waits ? 1 : sequence - 1, waits);
   }
 
   @Override

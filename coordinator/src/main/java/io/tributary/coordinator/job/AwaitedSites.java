@@ -70,6 +70,7 @@ public final class AwaitedSites {
     this.plans = plans;
     this.job = job;
     this.roundZero = new RoundZero(context, history, connected(), absent(), job::isHalted);
+    plans.watch(connected());
   }
 
   RoundZero roundZero() {

@@ -29,10 +29,12 @@ import io.tributary.coordinator.round.RoundPlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -60,6 +62,7 @@ public final class JobMasks {
   private final Map<ByteString, SignedStatement> statements = new HashMap<>();
   private final Map<SiteName, List<ByteString>> keys = new TreeMap<>(); // the oldest first
   private final Map<SiteName, ByteString> lastStated = new HashMap<>();
+  private final Set<SiteName> joining = new HashSet<>(); // late for a solve, in its open step
   private Optional<Members> members;
 
   /** Reads what the ledger has. */
@@ -291,5 +294,9 @@ public final class JobMasks {
                     .map(new Pseudonyms(job.pseudonymKey())::of)
                     .sorted()
                     .toList()));
+  }
+
+  Set<SiteName> joining() {
+    return joining;
   }
 }

@@ -1,17 +1,23 @@
 package io.tributary.coordinator.job;
 
+import static java.util.function.Predicate.not;
+
 import io.tributary.common.algorithm.Algorithm;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
+import io.tributary.common.masks.Members;
+import io.tributary.common.program.PooledState;
 import io.tributary.common.program.RoundStep;
+import io.tributary.common.program.Trait;
 import io.tributary.common.stated.FittedRounds;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
+import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.ledger.UploadRow;
 import io.tributary.coordinator.round.EvaluationPlan;
 import io.tributary.coordinator.round.Overtime;
@@ -48,6 +54,8 @@ public final class RoundPlans {
   private final JobContext context;
   private final RoundHistory history;
   private final Selection selection;
+  private final Set<SiteName> askedToSolve = new HashSet<>();
+  private Set<SiteName> connected = Set.of();
   private boolean forgetsRefusals;
   private int expected; // by the step after a hold
 
@@ -60,6 +68,11 @@ public final class RoundPlans {
   /** Lets the next step gather so many sites, which may be busy with another job. */
   void expect(int sites) {
     expected = sites;
+  }
+
+  /** Takes a live view of the job's connected sites. */
+  void watch(Set<SiteName> sites) {
+    connected = sites;
   }
 
   void forgetRefusals() {
@@ -82,10 +95,35 @@ public final class RoundPlans {
         .collect(Collectors.toSet());
   }
 
-  /** Whether so many uploads lack a required site. Their sum is then neither opened nor used. */
+  /**
+   * Whether so many uploads are not of the required sites. Their sum is then neither opened nor
+   * used. Only a later solve's census may have further sites, three or more.
+   */
   public static boolean lacksASite(Ledger ledger, JobRow job, RoundStep step, int uploads) {
-    return step.sites() instanceof RoundStep.SameAs same
-        && sitesOf(ledger, job, same.sequence()).size() != uploads;
+    if (!(step.sites() instanceof RoundStep.SameAs same)) {
+      return false;
+    }
+    Set<SiteName> required = required(ledger, job, step, same);
+    int further = uploads - required.size();
+    return !(further == 0 || (further >= PrivacyRules.FEWEST_MEMBERS && isLaterCensus(step, same)))
+        || !sitesOf(ledger, job, step.sequence()).containsAll(required);
+  }
+
+  private static boolean isLaterCensus(RoundStep step, RoundStep.SameAs same) {
+    return step.stage().isCensus() && step.round() > 0 && same.sequence() == 1 && !same.waits();
+  }
+
+  /** A job of solves alone may have lost or won sites, so its newest total counts. */
+  private static Set<SiteName> required(
+      Ledger ledger, JobRow job, RoundStep step, RoundStep.SameAs same) {
+    int sequence = same.sequence();
+    if (isLaterCensus(step, same) && Trait.SINGLE_PASS.holdsFor(job.spec())) {
+      sequence = step.sequence() - 1;
+      while (sequence > 1 && ledger.masks(job.runId(), sequence, MaskRow.Kind.OPENED).isEmpty()) {
+        sequence--;
+      }
+    }
+    return sitesOf(ledger, job, sequence);
   }
 
   /**
@@ -102,9 +140,45 @@ public final class RoundPlans {
 
   /** Returns the only sites of the step after a model; empty if any will do. */
   Optional<Set<SiteName>> sites(ModelReference base) {
-    return base.next().sites() instanceof RoundStep.SameAs same
-        ? Optional.of(sitesOf(context.ledger(), context.job(), same.sequence()))
-        : selection.chooser().flatMap(chooser -> chooser.choose(base));
+    RoundStep step = base.next();
+    if (step.sites() instanceof RoundStep.SameAs same) {
+      Set<SiteName> required = required(context.ledger(), context.job(), step, same);
+      return Optional.of(withLateSites(step, required));
+    } else if (step.isExchange()) {
+      askedToSolve.addAll(connected);
+    }
+    return selection.chooser().flatMap(chooser -> chooser.choose(base));
+  }
+
+  /**
+   * Lets late sites join a masked solve, if they are enough to hide each other in the difference of
+   * two totals. A step in the middle of a solve then has no total, and the solve begins anew.
+   */
+  private Set<SiteName> withLateSites(RoundStep step, Set<SiteName> sites) {
+    JobSpec job = context.spec();
+    boolean isOpen =
+        Trait.POOLED_CELLS.holdsFor(job)
+            ? step.sequence() <= PooledState.MAX_EXCHANGES
+            : step.stage().isCensus() && step.round() > 0;
+    context.masks().ifPresent(masks -> masks.joining().clear());
+    if (!isOpen || context.masks().isEmpty() || Members.hasOneSet(job)) {
+      return sites;
+    }
+    askedToSolve.addAll(sites);
+    Set<SiteName> all = new HashSet<>(sites);
+    context
+        .ledger()
+        .attempt(context.runId(), step.sequence())
+        .ifPresentOrElse(
+            begun -> begun.tasks().forEach(task -> all.add(task.site())),
+            () -> connected.stream().filter(not(askedToSolve::contains)).forEach(all::add));
+    if (all.size() < sites.size() + PrivacyRules.FEWEST_MEMBERS
+        || all.size() > context.program().maxSites()) {
+      return sites;
+    }
+    askedToSolve.addAll(all);
+    all.stream().filter(not(sites::contains)).forEach(context.masks().get().joining()::add);
+    return all;
   }
 
   RoundPlan round(

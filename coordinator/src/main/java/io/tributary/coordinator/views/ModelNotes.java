@@ -7,10 +7,12 @@ import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.HeadState;
 import io.tributary.common.program.Trait;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.job.RoundPlans;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
@@ -26,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -105,6 +109,7 @@ public final class ModelNotes {
             .map(TrainingJob.Sites::rounds)
             .map(Map::keySet)
             .orElse(Set.of());
+    outsideHead(job, inModel).ifPresent(warn);
     List<String> discarded =
         ledger.contributors(job.runId()).stream()
             .map(SiteName::value)
@@ -121,6 +126,28 @@ public final class ModelNotes {
               + ".");
     }
     return new Found(notes, discarded);
+  }
+
+  /** Names the sites that came in time for a masked job's rounds, but not for its solves. */
+  private Optional<String> outsideHead(JobRow job, Set<String> inModel) {
+    if (!job.spec().masksUpdates()
+        || !job.spec().method().solvesHead()
+        || Trait.SINGLE_PASS.holdsFor(job.spec())) {
+      return Optional.empty();
+    }
+    List<Integer> solves =
+        JobViews.records(ledger, job).stream()
+            .filter(record -> HeadState.Solve.gaveHead(record.headSolve(), record.reason()))
+            .map(record -> record.round() == 0 ? 1 : ledger.head(job.runId()).orElseThrow().round())
+            .toList();
+    SortedSet<String> late = new TreeSet<>(inModel);
+    solves.forEach(
+        step -> RoundPlans.sitesOf(ledger, job, step).forEach(site -> late.remove(site.value())));
+    return solves.isEmpty() || late.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "These sites came after the first masked total, so they trained only the adapters, and the head's solve left them out: %s."
+                .formatted(Attendance.names(List.copyOf(late))));
   }
 
   private boolean keptInitialModel(JobRow job) {

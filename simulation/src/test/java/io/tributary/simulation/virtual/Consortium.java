@@ -13,8 +13,11 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.stated.ReadJobs;
 import io.tributary.common.stated.Submission;
+import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.Caller;
+import io.tributary.coordinator.job.RoundPlans;
 import io.tributary.coordinator.ledger.JobState;
+import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.coordinator.planning.PlanView;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.scheduling.CoordinatorCore;
@@ -30,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
@@ -147,6 +152,22 @@ abstract class Consortium extends VirtualFederation {
 
   Set<String> trainedBy(String name) {
     return Histories.of(model(name)).lastJob().orElseThrow().sites().rounds().keySet();
+  }
+
+  /** Returns the sites of the opened totals after the first step, each set once. */
+  List<String> totals() {
+    return IntStream.rangeClosed(2, ledger.models(row().runId()).size())
+        .filter(step -> !ledger.masks(row().runId(), step, MaskRow.Kind.OPENED).isEmpty())
+        .mapToObj(this::sitesOfStep)
+        .distinct()
+        .toList();
+  }
+
+  String sitesOfStep(int step) {
+    return RoundPlans.sitesOf(ledger, row(), step).stream()
+        .map(SiteName::value)
+        .sorted()
+        .collect(Collectors.joining());
   }
 
   PlanView planOf(JobSpec job) throws ReflectiveOperationException {

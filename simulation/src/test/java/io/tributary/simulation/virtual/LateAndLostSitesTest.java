@@ -2,6 +2,7 @@ package io.tributary.simulation.virtual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tributary.client.config.MetricNames;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.ApprovalFiles;
 import io.tributary.client.data.DataSource;
@@ -9,26 +10,35 @@ import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.Requirement;
+import io.tributary.common.program.Stage;
 import io.tributary.common.tls.SiteName;
 import io.tributary.coordinator.job.JobMasks;
-import io.tributary.coordinator.job.RoundPlans;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobState;
-import io.tributary.coordinator.ledger.MaskRow;
 import io.tributary.training.jobs.JobFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which totals a masked table's job opens when sites come and go. */
 class LateAndLostSitesTest extends Consortium {
   private static final String SOLVED = "privacy: {masked: true, least-cell: 10}";
   private static final long LONG_MILLIS = 120_000;
+
+  private String unusual = ""; // the site with policyOfD
+
+  private boolean trainsPlainly;
 
   @BeforeEach
   void serve() {
@@ -37,7 +47,12 @@ class LateAndLostSitesTest extends Consortium {
 
   @Override
   SitePolicy policyOf(String site) {
-    return SitePolicy.builder().require(Requirement.SECURE_AGGREGATION).build();
+    return Kinds.with(
+        site.equals(unusual) ? policyOfD : SitePolicy.DEFAULT,
+        "require",
+        trainsPlainly && site.compareTo("c") < 0
+            ? Requirement.NOTHING
+            : Requirement.SECURE_AGGREGATION);
   }
 
   @Override
@@ -70,19 +85,6 @@ class LateAndLostSitesTest extends Consortium {
     until(() -> ledger.models(row().runId()).size() > steps);
   }
 
-  /** Returns the sites of the opened totals after the first step, each set once. */
-  private List<String> totals() {
-    return IntStream.rangeClosed(2, ledger.models(row().runId()).size())
-        .filter(step -> !ledger.masks(row().runId(), step, MaskRow.Kind.OPENED).isEmpty())
-        .mapToObj(step ->
-            RoundPlans.sitesOf(ledger, row(), step).stream()
-                .map(SiteName::value)
-                .sorted()
-                .collect(Collectors.joining()))
-        .distinct()
-        .toList();
-  }
-
   private void waitsForApproval() {
     time.advance(LONG_MILLIS);
     assertThat(shown("job").job().reason())
@@ -105,6 +107,102 @@ class LateAndLostSitesTest extends Consortium {
     assertThat(JobMasks.members(ledger, row()).orElseThrow().names())
         .map(SiteName::value)
         .containsExactly("a", "b", "c");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSolveBeginsAnewWithThreeLateSites(boolean restarts) {
+    begin(3, SOLVED, 5);
+    List.of("d", "e", "f").forEach(this::start);
+    if (restarts) {
+      until(() ->
+          !ledger.uploads(row().runId(), ledger.models(row().runId()).size()).isEmpty()
+              && sitesOfStep(ledger.models(row().runId()).size()).contains("d"));
+      startCoordinator();
+    }
+    completes("job");
+
+    assertThat(totals()).containsExactly("abc", "abcdef");
+    assertThat(trainedBy("job")).hasSize(6);
+  }
+
+  @Test
+  void twoLateSitesAreLeftOutOfASolveWhichSaysSo() {
+    begin(3, SOLVED, 5);
+    start("d");
+    start("e");
+    completes("job");
+
+    assertThat(totals()).containsExactly("abc");
+    assertThat(shown("job").job().missingSites().get("d")).contains("the solve left it out");
+  }
+
+  @Test
+  void noScoresAreSummedIfASiteWithholdsItsOwn() {
+    unusual = "c";
+    policyOfD =
+        SitePolicy.builder()
+            .statistics(true)
+            .metrics(List.of("training-loss", MetricNames.LOSS))
+            .build();
+    Set<Stage.Kind> asked = new HashSet<>();
+    passes =
+        (_, message) -> {
+          if (message.hasTaskOffer()) {
+            asked.add(Stage.of(message.getTaskOffer()).kind());
+          }
+          return true;
+        };
+    begin(3, SOLVED, 0);
+    completes("job");
+
+    assertThat(asked).contains(Stage.Kind.GRADIENT).doesNotContain(Stage.Kind.SCORES);
+    assertThat(lastScored().scores()).isNull();
+    assertThat(lastScored().loss()).isPositive();
+    assertThat(lastScored().sites()).hasSize(3).allMatch(site -> site.loss() > 0);
+  }
+
+  private RoundRecord.HeldOut lastScored() {
+    return shown(row().name()).status().history().getLast().heldOut();
+  }
+
+  /** Plays until a job of a and b, which require nothing, has been validated at the others. */
+  private void validate() {
+    trainsPlainly = true;
+    submit(
+        JobFiles.fromYaml(
+            """
+            {name: job, model: {preset: logistic-regression}, round: {cohort: 2}, rounds: 1,
+             local: {learning-rate: 0.1, steps: 2}, validation-sites: [c, d, e],
+             data: {label: {name: y, classes: [n, y]}, features: [{name: x, range: [0, 100]}]}}
+            """,
+            directory,
+            "the job"),
+        5);
+    completes("job");
+    until(() -> row().name().equals("job-validation") && row().state() != JobState.QUEUED);
+  }
+
+  @Test
+  void aValidationAtThreeSitesIsMaskedAndHasAllScores() {
+    validate();
+    completes("job-validation");
+
+    assertThat(row().spec().masksUpdates()).isTrue();
+    assertThat(lastScored().scores().examples()).isEqualTo(300);
+    assertThat(lastScored().sites()).allMatch(site -> site.scores() == null);
+  }
+
+  @Test
+  void aMaskedValidationThatOneOfThreeSitesRefusesKeepsTheOthersMainScores() {
+    unusual = "d";
+    validate();
+    decide("job-validation", false);
+    completes("job-validation");
+
+    assertThat(row().spec().masksUpdates()).isTrue();
+    assertThat(lastScored().scores()).isNull();
+    assertThat(lastScored().sites()).filteredOn(site -> site.mainScore() != null).hasSize(2);
   }
 
   @Test

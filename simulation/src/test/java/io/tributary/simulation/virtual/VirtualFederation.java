@@ -99,6 +99,7 @@ abstract class VirtualFederation {
     MATERIALS.clear();
     CertificateAuthority authority = CertificateAuthority.local(certificates);
     SITES.forEach(site -> authority.issueSite(new SiteName(site), false));
+    authority.issueSite(new SiteName("f"), false); // only ever late
   }
 
   @BeforeEach
