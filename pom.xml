@@ -53,6 +53,7 @@
     <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
     <language-detector.version>0.6</language-detector.version>
+    <lucene.version>10.6.1</lucene.version>
     <guava.version>33.8.0-jre</guava.version>
     <!-- The profile lint uses these three. The checks that are off concern only style. -->
     <lint.skip>false</lint.skip>
@@ -243,6 +244,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>2.15.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.lucene</groupId>
+        <artifactId>lucene-core</artifactId>
+        <version>${lucene.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

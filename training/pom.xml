@@ -66,6 +66,11 @@
       <version>${cuda.version}</version>
       <scope>provided</scope>
     </dependency>
+    <!-- Only its automata, for the patterns of schemas. -->
+    <dependency>
+      <groupId>org.apache.lucene</groupId>
+      <artifactId>lucene-core</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

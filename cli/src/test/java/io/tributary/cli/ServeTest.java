@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServeTest {
   private static final String CHAT = "/v1/chat/completions";
   private static final String TOOLS =
-      "'tools':[{'type':'function','function':{'name':'f','parameters':{'additionalProperties':false}}},{'type':'function','function':{'name':'g','parameters':{'additionalProperties':false,'required':['x'],'properties':{'x':{'enum':[7]}}}}}]";
+      "'tools':[{'type':'function','function':{'name':'f','parameters':{'additionalProperties':false}}},{'type':'function','function':{'name':'g','parameters':{'additionalProperties':false,'required':['x'],'properties':{'x':{'enum':['7']}}}}}]";
 
   /** The grammar allows no end before 100,000 characters. */
   private static final String ENDLESS =
@@ -157,7 +157,7 @@ class ServeTest {
                     + ",'stream':true,'tool_choice':{'type':'function','function':{'name':'g'}}"));
     assertThat(joined(events, "/choices/0/delta/content")).isEmpty();
     assertThat(joined(events, "/choices/0/delta/tool_calls/0/function/arguments"))
-        .isEqualTo("{\"x\": 7}");
+        .isEqualTo("{\"x\": \"7\"}");
     assertThat(joined(events, "/choices/0/finish_reason")).isEqualTo("tool_calls");
     assertThat(
             served

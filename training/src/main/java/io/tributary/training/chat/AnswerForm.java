@@ -43,7 +43,7 @@ final class AnswerForm {
     } else if (requiresCall) {
       answer = calls.alone();
     } else {
-      answer = json == null ? calls.inText() : Grammar.anyOf(List.of(json, calls.alone()));
+      answer = json == null ? calls.inText() : Grammar.either(json, calls.alone());
     }
     return Optional.ofNullable(answer).map(this::afterThought);
   }
@@ -100,6 +100,6 @@ final class AnswerForm {
       return true;
     }
     Grammar rest = calls.alone().after(text);
-    return rest.mayEnd() || (rest != Grammar.NOTHING && !(whole && json.matches(text)));
+    return rest.mayEnd() || (rest.fits() && !(whole && json.matches(text)));
   }
 }

@@ -32,8 +32,8 @@ final class CallForm {
     closing = format.calls().after().strip();
     mark = opening.isEmpty() ? BARE_CALL : opening;
     single = rules.singleCall() || format.calls().between() == null;
-    Map<String, JsonSchema> tools = new LinkedHashMap<>();
-    rules.allowed(offered).forEach(tool -> tools.put(tool.name(), tool.arguments()));
+    Map<String, JsonNode> tools = new LinkedHashMap<>();
+    rules.allowed(offered).forEach(tool -> tools.put(tool.name(), tool.parameters()));
     call = JsonSchema.ofCalls(tools, format.argumentsKey());
   }
 
@@ -44,8 +44,7 @@ final class CallForm {
   /** Allows calls, and nothing else. */
   Grammar alone() {
     Grammar call =
-        Grammar.later(
-            () -> afterMark(single ? Grammar.END : Grammar.anyOf(List.of(Grammar.END, alone()))));
+        Grammar.later(() -> afterMark(single ? Grammar.END : Grammar.either(Grammar.END, alone())));
     return Grammar.spaces(Grammar.literal(mark, call));
   }
 

@@ -9,6 +9,7 @@ import io.tributary.common.model.TextModelConfig;
 import io.tributary.training.chat.ChatText.Kind;
 import io.tributary.training.chat.ChatText.Piece;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.grammar.TokenTrie;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
@@ -52,7 +53,7 @@ public final class ChatEncoder implements AutoCloseable {
   private final Pattern ofTools;
   private String name = "this model";
   private @Nullable TokenLimit limit;
-  private byte @Nullable [][] spellings; // guarded by this
+  private @Nullable TokenTrie spellings; // guarded by this
   private final Map<String, String> marked = new ConcurrentHashMap<>();
 
   private ChatEncoder(ChatFormat format, MarkedTokenizer tokenizer, OptionalInt decoderStart) {
@@ -238,9 +239,9 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   /** Reading them takes a moment, and most talks need none. */
-  synchronized byte[][] spellings() {
+  synchronized TokenTrie spellings() {
     if (spellings == null) {
-      spellings = tokenizer.spellings();
+      spellings = new TokenTrie(tokenizer.spellings());
     }
     return spellings;
   }

@@ -1,5 +1,6 @@
 package io.tributary.training.chat;
 
+import io.tributary.common.config.OneLine;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.grammar.Grammar;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +44,8 @@ public final class ChatPrompt implements TokenText {
   public Optional<String> unbound() {
     return form.unbound().isEmpty()
         ? Optional.empty()
-        : Optional.of("Calls are not bound to " + String.join(", ", form.unbound()) + ".");
+        : Optional.of(
+            "Calls are not bound to " + OneLine.of(String.join(", ", form.unbound()), 1_000) + ".");
   }
 
   /**
@@ -68,10 +70,8 @@ public final class ChatPrompt implements TokenText {
         count < answer.size() && bytes.indexOf(ChatText.THINK_END, searched) < 0;
         count++) {
       searched = bytes.length() - ChatText.THINK_END.length();
-      if (answer.get(count) < encoder.spellings().length) {
-        bytes.append(
-            new String(encoder.spellings()[answer.get(count)], StandardCharsets.ISO_8859_1));
-      }
+      byte[] token = encoder.spellings().spelling(answer.get(count));
+      bytes.append(new String(token, StandardCharsets.ISO_8859_1));
     }
     return count;
   }

@@ -4,12 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
-import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.jinja.PythonJson;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -20,6 +18,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record Tool(String name, String definition) {
   private static final int MAX_TOOLS = 256;
+  private static final int MAX_CHARACTERS = 100_000;
 
   /**
    * Reads a list of definitions, with or without OpenAI's {@code "type": "function"} around each.
@@ -48,25 +47,15 @@ public record Tool(String name, String definition) {
     whole.set("function", stated);
     JsonNode definition = stated.has("function") ? stated : whole;
     String text = PythonJson.dumps(definition);
-    if (text.length() > JsonSchema.MAX_CHARACTERS) {
+    if (text.length() > MAX_CHARACTERS) {
       throw new IllegalArgumentException(
           "a tool has %d characters but may have %d: shorten it"
-              .formatted(text.length(), JsonSchema.MAX_CHARACTERS));
+              .formatted(text.length(), MAX_CHARACTERS));
     }
     return new Tool(ToolCall.nameOf(definition.path("function"), "a tool"), text);
   }
 
-  /**
-   * Returns the schema of its arguments, without the keywords that are not supported.
-   *
-   * @throws IllegalArgumentException if it is no schema
-   */
-  public JsonSchema arguments() {
-    JsonNode stated = ToolCall.parsed(definition).at("/function/parameters");
-    ObjectNode schema = stated.isObject() ? (ObjectNode) stated : Json.MAPPER.createObjectNode();
-    if (Stream.of("type", "$ref", "anyOf", "oneOf", "allOf").noneMatch(schema::has)) {
-      schema.put("type", "object");
-    }
-    return JsonSchema.lenient(schema);
+  JsonNode parameters() {
+    return ToolCall.parsed(definition).at("/function/parameters");
   }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.jinja.PythonJson;
 import java.util.List;
 import java.util.Optional;
@@ -77,14 +78,10 @@ public record ToolCall(String name, String arguments) {
   public Optional<String> misfit(List<Tool> tools) {
     String shown = OneLine.of(name);
     Tool tool = tools.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
-    try {
-      return tool == null
-          ? Optional.of(shown + " is called, but is not among the row's tools")
-          : tool.arguments().accepts(arguments)
-              ? Optional.empty()
-              : Optional.of("a call of " + shown + " does not fit the schema of its parameters");
-    } catch (IllegalArgumentException e) {
-      return Optional.of("the calls of " + shown + " cannot be checked, because " + e.getMessage());
-    }
+    return tool == null
+        ? Optional.of(shown + " is called, but is not among the row's tools")
+        : JsonSchema.ofArguments(tool.parameters()).accepts(arguments)
+            ? Optional.empty()
+            : Optional.of("a call of " + shown + " does not fit the schema of its parameters");
   }
 }

@@ -1,26 +1,34 @@
 package io.tributary.training.grammar;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** What may follow the bytes that were read so far. It is immutable. */
+/**
+ * What may follow the bytes that were read so far. It is immutable, and it takes a byte only if the
+ * text can still be finished.
+ */
 @FunctionalInterface
 public interface Grammar {
-  /** Bounds the work for a byte. Further readings of a text are given up, which allows less. */
-  int MAX_READINGS = 1_024;
-
   /** A model that may write white space for ever sometimes does. */
   int MAX_SPACES = 64;
 
-  Grammar NOTHING = (_, _) -> {};
+  int MAX_LINE_BREAKS = 4;
+
+  /** The most bytes in a word of {@link #takesWords}. */
+  int WORD_BYTES = 16;
+
+  /** What follows a byte that does not fit. */
+  Grammar NOTHING = _ -> Grammar.NOTHING;
+
+  /** Past one of our limits. The text ends unfinished, since to forbid the byte would change it. */
+  Grammar CUT_OFF = _ -> Grammar.CUT_OFF;
 
   Grammar END =
       new Grammar() {
         @Override
-        public void read(int unsignedByte, Consumer<Grammar> rest) {}
+        public Grammar after(int unsignedByte) {
+          return NOTHING;
+        }
 
         @Override
         public boolean mayEnd() {
@@ -28,59 +36,79 @@ public interface Grammar {
         }
       };
 
-  /** Gives what may follow one more byte, for each way in which it fits. */
-  void read(int unsignedByte, Consumer<Grammar> rest);
+  Grammar after(int unsignedByte);
+
+  default Grammar after(byte[] bytes) {
+    Grammar rest = this;
+    for (int i = 0; i < bytes.length && rest.fits(); i++) {
+      rest = rest.after(bytes[i] & 0xff);
+    }
+    return rest;
+  }
+
+  default Grammar after(String text) {
+    return after(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  default boolean fits() {
+    return !equals(NOTHING);
+  }
 
   default boolean mayEnd() {
     return false;
   }
 
-  /** Returns the ways in which a text may go on after these bytes; none if they do not fit. */
-  default List<Grammar> after(byte[] bytes) {
-    List<Grammar> readings = List.of(this);
-    for (int i = 0; i < bytes.length && !readings.isEmpty(); i++) {
-      List<Grammar> next = new ArrayList<>(2);
-      for (Grammar reading : readings) {
-        reading.read(bytes[i] & 0xff, next::add);
-      }
-      readings = next.subList(0, Math.min(next.size(), MAX_READINGS));
-    }
-    return readings;
-  }
-
-  default Grammar after(String text) {
-    List<Grammar> readings = after(text.getBytes(StandardCharsets.UTF_8));
-    return readings.isEmpty() ? NOTHING : anyOf(readings);
-  }
-
-  /** Makes a grammar that cannot be empty only when it is read, so that it may contain itself. */
-  static Grammar later(Supplier<Grammar> grammar) {
-    return (read, rest) -> grammar.get().read(read, rest);
-  }
-
-  /** Reads {@code then} after a text that begins with a mark, and any other text as usual. */
-  static Grammar ifBegins(String mark, Grammar then, Grammar usual) {
-    return anyOf(List.of(spaces(literal(mark, then)), usual));
+  /** True only if every short run of letters, digits and spaces fits. It saves asking for each. */
+  default boolean takesWords() {
+    return false;
   }
 
   default boolean matches(String text) {
-    return after(text.getBytes(StandardCharsets.UTF_8)).stream().anyMatch(Grammar::mayEnd);
+    return after(text).mayEnd();
   }
 
-  static Grammar anyOf(List<Grammar> choices) {
-    return choices.size() == 1
-        ? choices.get(0)
-        : new Grammar() {
-          @Override
-          public void read(int unsignedByte, Consumer<Grammar> rest) {
-            choices.forEach(choice -> choice.read(unsignedByte, rest));
-          }
+  /** Makes a grammar that needs a byte only when it reads one, so that it may contain itself. */
+  static Grammar later(Supplier<Grammar> grammar) {
+    return read -> grammar.get().after(read);
+  }
 
-          @Override
-          public boolean mayEnd() {
-            return choices.stream().anyMatch(Grammar::mayEnd);
-          }
-        };
+  static Grammar either(Grammar one, Grammar other) {
+    if (!one.fits() || !other.fits()) {
+      return one.fits() ? one : other;
+    }
+    return new Grammar() {
+      @Override
+      public Grammar after(int unsignedByte) {
+        return either(one.after(unsignedByte), other.after(unsignedByte));
+      }
+
+      @Override
+      public boolean mayEnd() {
+        return one.mayEnd() || other.mayEnd();
+      }
+    };
+  }
+
+  /** Reads {@code then} after white space and a mark, and any other text as usual. */
+  static Grammar ifBegins(String mark, Grammar then, Grammar usual) {
+    return ifBegins(spaces(literal(mark, END)), then, usual);
+  }
+
+  private static Grammar ifBegins(Grammar mark, Grammar then, Grammar usual) {
+    if (!mark.fits() || mark.mayEnd()) {
+      return mark.fits() ? then : usual;
+    }
+    return new Grammar() {
+      @Override
+      public Grammar after(int unsignedByte) {
+        return ifBegins(mark.after(unsignedByte), then, usual.after(unsignedByte));
+      }
+
+      @Override
+      public boolean mayEnd() {
+        return usual.mayEnd();
+      }
+    };
   }
 
   static Grammar literal(String text, Grammar then) {
@@ -89,29 +117,24 @@ public interface Grammar {
     for (int i = bytes.length - 1; i >= 0; i--) {
       int wanted = bytes[i] & 0xff;
       Grammar later = all;
-      all =
-          (read, rest) -> {
-            if (read == wanted) {
-              rest.accept(later);
-            }
-          };
+      all = read -> read == wanted ? later : NOTHING;
     }
     return all;
   }
 
   static Grammar spaces(Grammar then) {
-    return spaces(MAX_SPACES, then);
+    return spaces(MAX_SPACES, MAX_LINE_BREAKS, then);
   }
 
-  private static Grammar spaces(int most, Grammar then) {
+  private static Grammar spaces(int most, int breaks, Grammar then) {
     return new Grammar() {
       @Override
-      public void read(int unsignedByte, Consumer<Grammar> rest) {
+      public Grammar after(int unsignedByte) {
         if (" \t\r\n".indexOf(unsignedByte) < 0) {
-          then.read(unsignedByte, rest);
-        } else if (most > 0) {
-          rest.accept(spaces(most - 1, then));
+          return then.after(unsignedByte);
         }
+        int left = unsignedByte == '\n' ? breaks - 1 : breaks;
+        return most > 0 && left >= 0 ? spaces(most - 1, left, then) : NOTHING;
       }
 
       @Override

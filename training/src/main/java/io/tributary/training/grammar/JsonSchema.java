@@ -3,7 +3,10 @@ package io.tributary.training.grammar;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
+import io.tributary.training.grammar.SchemaReader.Use;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,10 +14,14 @@ import java.util.TreeSet;
 
 /** A JSON Schema, as far as decoding can follow it. See docs/reference/tools.md. */
 public final class JsonSchema {
-  public static final int MAX_CHARACTERS = 100_000;
+  private static final int MAX_CHARACTERS = 250_000;
 
-  /** Of the lists and objects in a schema's values, and of schemas within schemas. */
-  static final int MAX_DEPTH = 32;
+  /** For one value. A list of strings or numbers is one choice. */
+  static final int MAX_CHOICES = 256;
+
+  private static final JsonNode OBJECT = Keywords.term().put("type", "object");
+  private static final JsonNode CLOSED =
+      Keywords.term().put("type", "object").put(Keywords.CLOSED, true);
 
   private final Shape shape;
   private final Set<String> unsupported;
@@ -25,7 +32,7 @@ public final class JsonSchema {
   }
 
   /**
-   * Reads a schema that is followed whole.
+   * Reads the schema of an answer, which is followed whole.
    *
    * @throws IllegalArgumentException naming what is wrong with it, or not supported
    */
@@ -35,46 +42,72 @@ public final class JsonSchema {
           "the schema has %d characters but may have %d: shorten it"
               .formatted(text.length(), MAX_CHARACTERS));
     }
-    JsonSchema schema;
-    try {
-      schema =
-          lenient(
-              Json.MAPPER
-                  .reader()
-                  .with(
-                      DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
-                      DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-                  .readTree(text));
+    Set<String> unsupported = new TreeSet<>();
+    Shape shape;
+    try (Budget budget = new Budget()) {
+      budget.spend(text.length());
+      JsonNode schema =
+          Json.MAPPER
+              .reader()
+              .with(
+                  DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
+                  DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+              .readTree(text);
+      shape = new SchemaReader(schema, budget, unsupported).read(List.of(schema), Use.ANSWER);
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException("the schema is no JSON: " + e.getOriginalMessage(), e);
     }
-    if (!schema.unsupported.isEmpty()) {
+    if (!unsupported.isEmpty()) {
       throw new IllegalArgumentException(
           "the schema has %s, which decoding cannot follow: remove that, and check the answer afterwards"
-              .formatted(String.join(", ", schema.unsupported)));
+              .formatted(OneLine.of(String.join(", ", unsupported), 1_000)));
+    } else if (!shape.hasValues()) {
+      throw new IllegalArgumentException("no value fits the schema: change what it requires");
     }
-    return schema;
+    return new JsonSchema(shape, unsupported);
   }
 
-  /** Reads a schema without the keywords that are {@link #unsupported}. */
-  public static JsonSchema lenient(JsonNode schema) {
+  /** Reads a tool's parameters, without the keywords that are {@link #unsupported}. */
+  public static JsonSchema ofArguments(JsonNode parameters) {
     Set<String> unsupported = new TreeSet<>();
-    return new JsonSchema(new SchemaReader(schema, unsupported).whole(), unsupported);
+    try (Budget budget = new Budget()) {
+      return new JsonSchema(arguments(parameters, budget, unsupported), unsupported);
+    }
   }
 
-  /** Returns the schema of {@code {"name": NAME, KEY: arguments}} for any of these tools. */
-  public static JsonSchema ofCalls(Map<String, JsonSchema> tools, String argumentsKey) {
-    Shape.AnyOf calls = new Shape.AnyOf();
+  /** Returns the schema of {@code {"name": NAME, KEY: arguments}}, given each tool's parameters. */
+  public static JsonSchema ofCalls(Map<String, JsonNode> tools, String argumentsKey) {
+    List<Shape.Kind> calls = new ArrayList<>();
     Set<String> unsupported = new TreeSet<>();
-    tools.forEach((name, arguments) -> {
-      unsupported.addAll(arguments.unsupported);
-      calls.choices.add(
-          new Shape.Fields(
-              Map.of("name", Shape.Text.among(Set.of(name)), argumentsKey, arguments.shape),
-              Set.of("name", argumentsKey),
-              null));
-    });
-    return new JsonSchema(calls, unsupported);
+    try (Budget budget = new Budget()) {
+      tools.forEach((name, parameters) -> {
+        Shape arguments = budget.forPart(() -> arguments(parameters, budget, unsupported));
+        Map<String, Shape> named =
+            Map.of("name", new Shape(Strings.listed(List.of(name))), argumentsKey, arguments);
+        calls.add(new Shape.Fields(named, List.of("name", argumentsKey), true, List.of(), 0, 2));
+      });
+    }
+    return new JsonSchema(new Shape(calls.toArray(Shape.Kind[]::new)), unsupported);
+  }
+
+  /** Arguments are always an object, so that a call can be read. */
+  private static Shape arguments(JsonNode parameters, Budget budget, Set<String> unsupported) {
+    JsonNode schema = parameters.isMissingNode() || parameters.isNull() ? OBJECT : parameters;
+    // Without a type, the keys may be the names of the parameters themselves.
+    JsonNode object =
+        schema.has("type") || (schema.isObject() && schema.isEmpty()) ? CLOSED : OBJECT;
+    try {
+      Shape shape =
+          new SchemaReader(schema, budget, unsupported)
+              .read(List.of(schema, object), Use.ARGUMENTS);
+      if (shape.hasValues()) {
+        return shape;
+      }
+      unsupported.add("parameters that no object fits");
+    } catch (Budget.SpentException e) {
+      unsupported.add("parameters that take too long to compile");
+    }
+    return new SchemaReader(OBJECT, Budget.own(), unsupported).read(List.of(OBJECT), Use.ARGUMENTS);
   }
 
   public List<String> unsupported() {
@@ -83,7 +116,7 @@ public final class JsonSchema {
 
   /** Returns the grammar of one value between white space, and of what follows it. */
   public Grammar before(Grammar then) {
-    return Grammar.spaces(ValueGrammar.of(shape, 0, Grammar.spaces(then)));
+    return Grammar.spaces(ValueGrammar.of(shape, Grammar.spaces(then)));
   }
 
   public boolean accepts(String json) {

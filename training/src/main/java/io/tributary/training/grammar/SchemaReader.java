@@ -1,307 +1,482 @@
 package io.tributary.training.grammar;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.DecimalNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.tributary.common.config.OneLine;
-import io.tributary.training.grammar.Shape.AnyOf;
-import io.tributary.training.grammar.Shape.Bound;
+import io.tributary.training.grammar.Numbers.Range;
+import io.tributary.training.grammar.Shape.Fields;
+import io.tributary.training.grammar.Shape.Items;
+import io.tributary.training.grammar.Shape.Kind;
+import io.tributary.training.grammar.Shape.Others;
+import io.tributary.training.grammar.Shape.Word;
 import java.math.BigDecimal;
-import java.math.RoundingMode;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.apache.lucene.util.automaton.Automaton;
+import org.apache.lucene.util.automaton.Operations;
 
-/** Turns the keywords of a JSON Schema into a {@link Shape}, and lists those that it leaves out. */
+/** Turns a schema into a {@link Shape}, and lists the keywords that it leaves out. */
 final class SchemaReader {
-  /** These do not change which values are valid. */
-  private static final Set<String> NOTES =
-      words(
-          "$schema $comment $defs definitions title description default examples deprecated readOnly writeOnly discriminator");
+  enum Use {
+    /** Required keys keep their order, because the model does not see the schema. */
+    ANSWER,
+    /** An object that lists properties has no others, unless its schema says so. */
+    ARGUMENTS,
+    /** Only to find whether any value fits, so optional keys are not read. */
+    OVERLAP
+  }
 
-  private static final Set<String> KEYWORDS =
-      words(
-          "type enum const properties required additionalProperties items prefixItems minItems maxItems minLength maxLength format minimum maximum exclusiveMinimum exclusiveMaximum");
-  private static final List<String> TYPES =
-      List.of("object", "array", "string", "number", "boolean", "null");
+  private static final JsonNode STRING = Keywords.term().put("type", "string");
 
-  private static final String DATE =
-      "(?!0000)(?:\\d{4}-(?:(?:0[1-9]|1[0-2])-(?:0[1-9]|1\\d|2[0-8])|(?:0[13-9]|1[0-2])-(?:29|30)|(?:0[13578]|1[02])-31)"
-          + "|(?:\\d\\d(?:0[48]|[2468][048]|[13579][26])|(?:[02468][048]|[13579][26])00)-02-29)";
-  private static final String TIME =
-      "(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d{1,9})?(?:Z|[-+](?:0\\d|1[0-4]):[0-5]\\d)";
-  private static final Map<String, Pattern> FORMATS =
-      Map.of(
-          "date", Pattern.compile(DATE),
-          "time", Pattern.compile(TIME),
-          "date-time", Pattern.compile(DATE + "T" + TIME),
-          "uuid", Pattern.compile("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"));
-
-  /** A bound with a larger exponent would make every comparison slow. */
-  private static final int MAX_SCALE = 400;
-
-  private static final Shape ANYTHING = anything();
-
-  private final JsonNode root;
+  private final Budget budget;
   private final Set<String> unsupported;
-  private final IdentityHashMap<JsonNode, AnyOf> referred = new IdentityHashMap<>();
+  private final Keywords keywords;
+  private final Patterns patterns;
+  private final IdentityHashMap<JsonNode, Integer> numbers = new IdentityHashMap<>();
+  private final Map<Object, Shape> shapes = new HashMap<>();
+  private final Map<Object, List<Kind>> kinds = new HashMap<>();
+  private final Map<Object, Strings> strings = new HashMap<>();
+  private final Map<String, Optional<Automaton>> automata = new HashMap<>();
+  private final List<Shape> made = new ArrayList<>();
+  private final Queue<Runnable> toFill = new ArrayDeque<>();
 
-  SchemaReader(JsonNode root, Set<String> unsupported) {
-    this.root = root;
+  SchemaReader(JsonNode root, Budget budget, Set<String> unsupported) {
+    this.budget = budget;
     this.unsupported = unsupported;
+    this.keywords = new Keywords(root, budget, unsupported);
+    this.patterns = new Patterns(budget);
   }
 
-  private static Set<String> words(String text) {
-    return Set.of(text.split(" ", -1));
-  }
-
-  private static Shape anything() {
-    AnyOf any = new AnyOf();
-    any.choices.addAll(
-        List.of(
-            new Shape.Fields(Map.of(), Set.of(), any),
-            new Shape.Items(List.of(), any, 0, Integer.MAX_VALUE),
-            Shape.Text.ANY,
-            new Shape.Numeric(false, null, null)));
-    Stream.of("true", "false", "null").map(Shape.Word::new).forEach(any.choices::add);
-    return any;
-  }
-
-  Shape whole() {
-    Shape shape = shape(root, 0);
-    // Flat lists keep a chain of references from costing time at every byte, or from never ending.
-    referred.values().forEach(SchemaReader::flatten);
-    return shape;
-  }
-
-  private static void flatten(AnyOf any) {
-    Set<Shape> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    List<Shape> all = new ArrayList<>(any.choices);
-    for (int i = 0; i < all.size(); i++) {
-      if (all.get(i) instanceof AnyOf inner && seen.add(inner)) {
-        all.addAll(inner.choices);
+  /** Returns the values that fit all these schemas. It has only kinds that some value fits. */
+  Shape read(List<JsonNode> schemas, Use use) {
+    Shape whole = shape(schemas, use);
+    Shape overlap = new Shape();
+    made.add(overlap);
+    List<Kind> overlapping = new ArrayList<>();
+    while (!toFill.isEmpty() || !keywords.overlaps.isEmpty()) {
+      if (toFill.isEmpty()) {
+        overlapping.addAll(kinds(keywords.overlaps.removeLast(), Use.OVERLAP));
+      } else {
+        toFill.remove().run();
       }
     }
-    all.removeIf(shape -> shape instanceof AnyOf || !seen.add(shape));
-    require(!all.isEmpty(), "a $ref that leads only to itself");
-    any.choices.clear();
-    any.choices.addAll(all);
-  }
-
-  private Shape shape(JsonNode schema, int depth) {
-    require(depth <= JsonSchema.MAX_DEPTH, "more than " + JsonSchema.MAX_DEPTH + " levels");
-    if (schema.asBoolean() && schema.isBoolean()) {
-      return ANYTHING;
+    overlap.kinds = overlapping;
+    dropEmptyKinds();
+    if (overlap.hasValues()) {
+      unsupported.add("a oneOf whose choices overlap");
     }
-    require(schema.isObject(), "a part that is no object: " + OneLine.of(schema.toString(), 60));
-    String combines =
-        schema.has("oneOf") && schema.has("discriminator") // then no two choices overlap
-            ? "oneOf"
-            : schema.path("allOf").size() == 1 ? "allOf" : schema.has("$ref") ? "$ref" : "anyOf";
-    boolean isCombined = schema.has(combines);
-    schema
-        .propertyStream()
-        .map(Map.Entry::getKey)
-        .filter(key ->
-            !NOTES.contains(key) && !(isCombined ? key.equals(combines) : KEYWORDS.contains(key)))
-        .map(key -> "the keyword " + OneLine.of(key) + (isCombined ? " beside " + combines : ""))
-        .forEach(unsupported::add);
-    if (combines.equals("$ref")) {
-      return referred(schema.get("$ref").asText(), depth);
-    } else if (isCombined) {
-      return anyOf(list(schema, combines).map(choice -> shape(choice, depth + 1)));
-    }
-    JsonNode type = schema.path("type");
-    Shape typed =
-        anyOf(
-            (type.isMissingNode()
-                    ? TYPES.stream()
-                    : (type.isArray() ? type.valueStream() : Stream.of(type)).map(JsonNode::asText))
-                .flatMap(name -> ofType(name, schema, depth + 1)));
-    if (!schema.has("const") && !schema.has("enum")) {
-      return typed;
-    }
-    List<JsonNode> values =
-        (schema.has("enum") ? list(schema, "enum") : Stream.of(schema.get("const")))
-            .filter(value -> !schema.has("const") || value.equals(schema.get("const")))
-            .filter(value -> ValueGrammar.of(typed, 0, Grammar.END).matches(value.toString()))
-            .toList();
-    Set<String> texts =
-        values.stream()
-            .filter(JsonNode::isTextual)
-            .map(JsonNode::asText)
-            .collect(Collectors.toSet());
-    return anyOf(
-        Stream.concat(
-            texts.isEmpty() ? Stream.empty() : Stream.of(Shape.Text.among(texts)),
-            values.stream()
-                .filter(value -> !value.isTextual())
-                .map(value -> constant(value, type.asText().equals("integer")))));
-  }
-
-  private Shape referred(String reference, int depth) {
-    JsonNode target =
-        reference.matches("#(/.*)?") ? root.at(reference.substring(1)) : root.path(-1);
-    require(
-        !target.isMissingNode(),
-        "the $ref " + OneLine.of(reference) + ", which names no part of the same schema");
-    AnyOf known = referred.get(target);
-    if (known == null) {
-      known = new AnyOf();
-      referred.put(target, known);
-      known.choices.add(shape(target, depth + 1));
-    }
-    return known;
-  }
-
-  private Stream<Shape> ofType(String type, JsonNode schema, int depth) {
-    return switch (type) {
-      case "object" -> Stream.of(object(schema, depth));
-      case "array" -> Stream.of(array(schema, depth));
-      case "string" -> Stream.of(string(schema));
-      case "number", "integer" -> Stream.of(number(schema, type.equals("integer")));
-      case "boolean" -> Stream.of(new Shape.Word("true"), new Shape.Word("false"));
-      case "null" -> Stream.of(new Shape.Word("null"));
-      default -> {
-        unsupported.add("the type " + OneLine.of(type));
-        yield Stream.of(ANYTHING);
+    for (Kind kind : made.stream().flatMap(shape -> shape.kinds.stream()).toList()) {
+      if (kind instanceof Items list && list.unique() && list.max() > 1 && holdsContainers(list)) {
+        unsupported.add("uniqueItems of lists or objects");
       }
-    };
-  }
-
-  private Shape object(JsonNode schema, int depth) {
-    Map<String, Shape> named = new HashMap<>();
-    schema.path("properties").forEachEntry((key, value) -> named.put(key, shape(value, depth)));
-    Set<String> required = new HashSet<>();
-    if (schema.has("required")) {
-      list(schema, "required").forEach(key -> required.add(key.asText()));
     }
-    Shape others = further(schema.path("additionalProperties"), depth);
-    require(
-        others != null || named.keySet().containsAll(required),
-        "a required key that its properties lack");
-    return new Shape.Fields(named, required, others);
+    return whole;
   }
 
-  private Shape array(JsonNode schema, int depth) {
-    List<Shape> first =
-        schema.path("prefixItems").valueStream().map(item -> shape(item, depth)).toList();
-    Shape rest = further(schema.path("items"), depth);
-    int least = count(schema, "minItems", 0);
-    int most =
-        Math.min(
-            count(schema, "maxItems", Integer.MAX_VALUE),
-            rest == null ? first.size() : Integer.MAX_VALUE);
-    require(least <= most, "more minItems than it allows");
-    return new Shape.Items(first, rest, least, most);
+  private static boolean holdsContainers(Items list) {
+    return Stream.concat(list.first().stream(), Stream.of(list.rest()))
+        .flatMap(shape -> shape.kinds.stream())
+        .anyMatch(kind -> kind instanceof Items || kind instanceof Fields);
   }
 
-  private @Nullable Shape further(JsonNode schema, int depth) {
-    return schema.isMissingNode()
-        ? ANYTHING
-        : schema.isBoolean() && !schema.asBoolean() ? null : shape(schema, depth);
-  }
-
-  private Shape string(JsonNode schema) {
-    Pattern format = FORMATS.get(schema.path("format").asText());
-    if (schema.has("format") && format == null) {
-      unsupported.add("the format " + OneLine.of(schema.get("format").asText()));
-    }
-    int least = count(schema, "minLength", 0);
-    int most = count(schema, "maxLength", Integer.MAX_VALUE);
-    require(least <= most, "a minLength above its maxLength");
-    return new Shape.Text(null, least, most, format);
-  }
-
-  private static Shape number(JsonNode schema, boolean whole) {
-    Bound least = bound(schema, "minimum", "exclusiveMinimum", 1, whole);
-    Bound most = bound(schema, "maximum", "exclusiveMaximum", -1, whole);
-    require(
-        least == null
-            || most == null
-            || most.value().compareTo(least.value())
-                >= (least.exclusive() || most.exclusive() ? 1 : 0),
-        "bounds that no number lies within");
-    return new Shape.Numeric(whole, least, most);
-  }
-
-  /** Returns the tighter bound, and for integers the nearest one that is allowed. */
-  private static @Nullable Bound bound(
-      JsonNode schema, String inclusive, String exclusive, int inwards, boolean whole) {
-    Bound tightest = null;
-    for (String key : List.of(inclusive, exclusive)) {
-      if (schema.has(key)) {
-        BigDecimal value = decimal(schema.get(key), key);
-        if (tightest == null || Integer.signum(value.compareTo(tightest.value())) * inwards >= 0) {
-          tightest = new Bound(value, key.equals(exclusive));
+  /** Begins with no values at all, so that a kind which needs itself keeps none. */
+  private void dropEmptyKinds() {
+    List<List<Kind>> all = made.stream().map(shape -> shape.kinds).toList();
+    made.forEach(shape -> shape.kinds = List.of());
+    for (boolean grew = true; grew; ) {
+      grew = false;
+      for (int i = made.size() - 1; i >= 0; i--) {
+        Shape shape = made.get(i);
+        if (shape.kinds.size() < all.get(i).size()) {
+          all.get(i).forEach(kind -> budget.spend(2L + kind.parts()));
+          List<Kind> now = all.get(i).stream().filter(Kind::hasValues).toList();
+          grew |= now.size() > shape.kinds.size();
+          shape.kinds = now;
         }
       }
+      budget.spend(made.size() / 8);
     }
-    if (tightest == null || !whole) {
-      return tightest;
+  }
+
+  private Object key(List<JsonNode> nodes, Use use) {
+    budget.spend(5L + nodes.size());
+    return List.of(
+        use,
+        nodes.stream()
+            .map(node -> numbers.computeIfAbsent(node, _ -> numbers.size()))
+            .distinct()
+            .toList());
+  }
+
+  private Shape shape(List<JsonNode> schemas, Use use) {
+    return shapes.computeIfAbsent(
+        key(schemas, use),
+        _ -> {
+          budget.spend(20);
+          Shape shape = new Shape();
+          made.add(shape);
+          toFill.add(() -> shape.kinds = union(keywords.choices(schemas), use));
+          return shape;
+        });
+  }
+
+  private List<Kind> union(List<List<JsonNode>> choices, Use use) {
+    List<Kind> all = choices.stream().flatMap(terms -> kinds(terms, use).stream()).toList();
+    budget.spend(all.size());
+    if (choices.size() > 1) { // a long list may be written as many constants
+      List<String> texts = new ArrayList<>();
+      List<BigDecimal> values = new ArrayList<>();
+      List<Kind> others = new ArrayList<>();
+      for (Kind kind : ValueGrammar.<Kind>distinct(all.stream())) {
+        switch (kind) {
+          case Strings set when set.list() != null -> texts.addAll(set.list());
+          case Numbers set when set.list() != null -> values.addAll(set.list());
+          default -> others.add(kind);
+        }
+      }
+      all = withLists(others, texts, values);
     }
-    BigDecimal nearest =
-        tightest.value().setScale(0, inwards > 0 ? RoundingMode.CEILING : RoundingMode.FLOOR);
-    boolean isExcluded = tightest.exclusive() && nearest.compareTo(tightest.value()) == 0;
-    return new Bound(nearest.add(BigDecimal.valueOf(isExcluded ? inwards : 0)), false);
-  }
-
-  private static BigDecimal decimal(JsonNode number, String key) {
-    require(
-        number.isNumber()
-            && Double.isFinite(number.doubleValue())
-            && Math.abs(number.decimalValue().scale()) <= MAX_SCALE,
-        "a " + key + " that is no ordinary number");
-    return number.decimalValue();
-  }
-
-  private static Shape constant(JsonNode value, boolean whole) {
-    if (value.isObject()) {
-      Map<String, Shape> named = new HashMap<>();
-      value.forEachEntry((key, part) -> named.put(key, constant(part, false)));
-      return new Shape.Fields(named, named.keySet(), null);
-    } else if (value.isArray()) {
-      List<Shape> items = value.valueStream().map(item -> constant(item, false)).toList();
-      return new Shape.Items(items, null, items.size(), items.size());
-    } else if (value.isNumber()) {
-      Bound only = new Bound(decimal(value, "const"), false);
-      return new Shape.Numeric(whole, only, only);
+    if (all.size() > JsonSchema.MAX_CHOICES) {
+      unsupported.add("more than " + JsonSchema.MAX_CHOICES + " choices for one value");
+      return kinds(List.of(), use);
     }
-    return value.isTextual()
-        ? Shape.Text.among(Set.of(value.asText()))
-        : new Shape.Word(value.toString());
+    return all;
   }
 
-  private static Shape anyOf(Stream<Shape> choices) {
-    AnyOf any = new AnyOf();
-    choices.forEach(any.choices::add);
-    require(!any.choices.isEmpty(), "a part that no value fits");
-    return any.choices.size() == 1 ? any.choices.get(0) : any;
+  private List<Kind> withLists(List<Kind> others, List<String> texts, List<BigDecimal> values) {
+    budget.spend(8L * (texts.size() + values.size()));
+    Stream<Kind> lists = Stream.of(Strings.listed(texts), Numbers.listed(values));
+    return Stream.concat(others.stream(), lists.filter(Kind::hasValues)).toList();
   }
 
-  private static Stream<JsonNode> list(JsonNode schema, String key) {
-    require(schema.get(key).isArray(), "a " + key + " that is no list");
-    return schema.get(key).valueStream();
-  }
-
-  private static int count(JsonNode schema, String key, int otherwise) {
-    JsonNode count = schema.path(key);
-    require(
-        count.isMissingNode() || (count.isInt() && count.asInt() >= 0),
-        "a " + key + " that is no count");
-    return count.asInt(otherwise);
-  }
-
-  private static void require(boolean holds, String fault) {
-    if (!holds) {
-      throw new IllegalArgumentException("the schema has " + fault + ": change that");
+  private List<Kind> kinds(List<JsonNode> terms, Use use) {
+    Object key = key(terms, use);
+    List<Kind> all = kinds.get(key);
+    if (all == null) {
+      all = all(terms, "enum").findAny().isPresent() ? listed(terms, use) : typed(terms, use);
+      kinds.put(key, all);
     }
+    return all;
+  }
+
+  private List<Kind> typed(List<JsonNode> terms, Use use) {
+    budget.spend(30L + 10L * terms.size());
+    all(terms, "type").forEach(type -> budget.spend(type.size()));
+    List<Kind> all = new ArrayList<>();
+    if (allows(terms, "object")) {
+      all.add(object(terms, use));
+    }
+    if (allows(terms, "array")) {
+      all.add(array(terms, use));
+    }
+    if (allows(terms, "string")) {
+      all.add(string(terms));
+    }
+    if (allows(terms, "integer", "number")) {
+      all.add(number(terms));
+    }
+    all.addAll(allows(terms, "boolean") ? List.of(Word.TRUE, Word.FALSE) : List.of());
+    all.addAll(allows(terms, "null") ? List.of(Word.NULL) : List.of());
+    return all;
+  }
+
+  private static boolean allows(List<JsonNode> terms, String... names) {
+    Predicate<JsonNode> named = type -> List.of(names).contains(type.asText());
+    return all(terms, "type")
+        .allMatch(type -> named.test(type) || type.valueStream().anyMatch(named));
+  }
+
+  /** Returns the values of the lists that fit the other keywords too. */
+  private List<Kind> listed(List<JsonNode> terms, Use use) {
+    Set<JsonNode> common =
+        all(terms, "enum")
+            .map(this::values)
+            .reduce((one, other) -> {
+              one.retainAll(other);
+              return one;
+            })
+            .orElseThrow();
+    List<String> texts = new ArrayList<>();
+    List<BigDecimal> values = new ArrayList<>();
+    List<Kind> others = new ArrayList<>();
+    Strings anyText = string(terms);
+    Numbers anyNumber = number(terms);
+    for (JsonNode value : common) {
+      budget.spend(terms.size());
+      if (value.isContainerNode()) {
+        others.addAll(
+            typed(
+                Stream.concat(terms.stream(), Stream.of(Keywords.onlyValue(value))).toList(), use));
+      } else if (value.isTextual() && allows(terms, "string") && anyText.contains(value.asText())) {
+        texts.add(value.asText());
+      } else if (value.isNumber()
+          && allows(terms, "integer", "number")
+          && anyNumber.contains(value.decimalValue())) {
+        values.add(value.decimalValue());
+      } else if (value.isNull()
+          ? allows(terms, "null")
+          : value.isBoolean() && allows(terms, "boolean")) {
+        others.add(value.isNull() ? Word.NULL : value.asBoolean() ? Word.TRUE : Word.FALSE);
+      }
+    }
+    return withLists(others, texts, values);
+  }
+
+  private Set<JsonNode> values(JsonNode list) {
+    Set<JsonNode> all = new LinkedHashSet<>();
+    for (JsonNode value : list) {
+      budget.spend(4L + (value.isContainerNode() ? value.toString() : value.asText()).length() / 4);
+      if (value.isNumber() && !Keywords.isOrdinary(value)) {
+        unsupported.add("the number " + OneLine.of(value.asText(), 60));
+      } else {
+        all.add(
+            value.isNumber()
+                ? DecimalNode.valueOf(value.decimalValue().stripTrailingZeros())
+                : value);
+      }
+    }
+    return all;
+  }
+
+  private Kind object(List<JsonNode> terms, Use use) {
+    List<String> required =
+        all(terms, "required").flatMap(JsonNode::valueStream).map(JsonNode::asText).toList();
+    all(terms, "properties").forEach(properties -> budget.spend(properties.size()));
+    Set<String> names = new LinkedHashSet<>();
+    if (use != Use.OVERLAP) {
+      all(terms, "properties")
+          .forEach(properties -> properties.fieldNames().forEachRemaining(names::add));
+    }
+    boolean closed =
+        use == Use.ARGUMENTS
+            && (!names.isEmpty() || terms.stream().anyMatch(term -> term.has(Keywords.CLOSED)))
+            && terms.stream()
+                .noneMatch(term -> term.has("additionalProperties") || term.has("propertyNames"));
+    names.addAll(required);
+    List<JsonNode> ofKeys = new ArrayList<>(all(terms, "propertyNames").toList());
+    ofKeys.add(STRING);
+    List<Strings> keys =
+        union(keywords.choices(ofKeys), use).stream()
+            .filter(Strings.class::isInstance)
+            .map(Strings.class::cast)
+            .toList();
+    keys.stream().map(Strings::list).filter(Objects::nonNull).forEach(names::addAll);
+    Map<String, Shape> named = new LinkedHashMap<>();
+    for (String name : names) {
+      budget.spend((5L + name.length() / 4) * (1 + keys.size() + terms.size()));
+      Predicate<Automaton> matches =
+          automaton -> {
+            budget.spend(1 + name.length() / 4);
+            return Operations.run(automaton, name);
+          };
+      boolean isKey = keys.stream().anyMatch(set -> set.contains(name));
+      named.put(
+          name,
+          shape(
+              isKey
+                  ? ofValue(terms, term -> term.path("properties").path(name), matches)
+                  : List.of(BooleanNode.FALSE),
+              use));
+    }
+    budget.spend(required.size());
+    return new Fields(
+        named,
+        names.stream().filter(new HashSet<>(required)::contains).toList(),
+        use == Use.ANSWER,
+        others(terms, keys, closed, use),
+        use == Use.OVERLAP ? 0 : least(terms, "minProperties"),
+        most(terms, "maxProperties"));
+  }
+
+  /** Splits the keys that are not named by the patterns that they match. */
+  private List<Others> others(List<JsonNode> terms, List<Strings> keys, boolean closed, Use use) {
+    Map<List<Automaton>, Automaton> regions = Map.of(List.of(), Strings.ANY);
+    for (JsonNode patterned : all(terms, "patternProperties").toList()) {
+      for (Automaton pattern :
+          patterned
+              .propertyStream()
+              .flatMap(entry -> automaton(entry.getKey()).stream())
+              .toList()) {
+        Map<List<Automaton>, Automaton> split = new LinkedHashMap<>();
+        regions.forEach((matched, region) -> {
+          split.put(
+              Stream.concat(matched.stream(), Stream.of(pattern)).toList(),
+              patterns.both(region, pattern));
+          split.put(matched, patterns.both(region, patterns.not(pattern)));
+        });
+        split.values().removeIf(Operations::isEmpty);
+        regions = split;
+      }
+    }
+    List<Others> others = new ArrayList<>();
+    regions.forEach((matched, region) -> {
+      List<JsonNode> ofValue = ofValue(terms, _ -> MissingNode.getInstance(), matched::contains);
+      for (Strings set :
+          use == Use.OVERLAP || (closed && matched.isEmpty()) ? List.<Strings>of() : keys) {
+        if (set.list() == null) {
+          others.add(
+              new Others(
+                  string(List.of(set.automaton(), region), set.min(), set.max()),
+                  shape(ofValue, use)));
+        }
+      }
+    });
+    others.removeIf(other -> !other.keys().hasValues());
+    return others;
+  }
+
+  /** Returns the schemas that the value of a key must fit. */
+  private List<JsonNode> ofValue(
+      List<JsonNode> terms, UnaryOperator<JsonNode> property, Predicate<Automaton> matches) {
+    List<JsonNode> all = new ArrayList<>();
+    for (JsonNode term : terms) {
+      int before = all.size();
+      all.addAll(
+          Stream.of(property.apply(term)).filter(schema -> !schema.isMissingNode()).toList());
+      term.path("patternProperties")
+          .forEachEntry((pattern, schema) -> {
+            budget.spend(1);
+            // A pattern that is left out may match any key.
+            automaton(pattern)
+                .ifPresentOrElse(
+                    automaton -> all.addAll(matches.test(automaton) ? List.of(schema) : List.of()),
+                    () -> all.add(BooleanNode.TRUE));
+          });
+      if (all.size() == before && term.has("additionalProperties")) {
+        all.add(term.get("additionalProperties"));
+      }
+    }
+    return all;
+  }
+
+  private Kind array(List<JsonNode> terms, Use use) {
+    int first = all(terms, "prefixItems").mapToInt(JsonNode::size).max().orElse(0);
+    List<Shape> items =
+        IntStream.rangeClosed(0, first)
+            .mapToObj(index ->
+                terms.stream()
+                    .map(term ->
+                        term.path("prefixItems").has(index)
+                            ? term.get("prefixItems").get(index)
+                            : term.get("items"))
+                    .filter(Objects::nonNull)
+                    .toList())
+            .peek(_ -> budget.spend(terms.size()))
+            .map(schemas -> shape(schemas, use))
+            .toList();
+    return new Items(
+        items.subList(0, first),
+        items.getLast(),
+        least(terms, "minItems"),
+        most(terms, "maxItems"),
+        use != Use.OVERLAP && all(terms, "uniqueItems").anyMatch(JsonNode::asBoolean));
+  }
+
+  private Strings string(List<JsonNode> terms) {
+    List<String> formats =
+        Stream.concat(all(terms, "format"), all(terms, "contentEncoding"))
+            .map(JsonNode::asText)
+            .toList();
+    return string(
+        Stream.concat(
+                formats.stream().map(Patterns::ofFormat).filter(Objects::nonNull),
+                all(terms, "pattern").flatMap(pattern -> automaton(pattern.asText()).stream()))
+            .toList(),
+        least(terms, "minLength"),
+        Math.min(
+            most(terms, "maxLength"),
+            formats.contains("hostname")
+                ? 253
+                : formats.contains("email") ? 254 : Integer.MAX_VALUE));
+  }
+
+  private Strings string(List<Automaton> all, int min, int max) {
+    return strings.computeIfAbsent(
+        List.of(all, min, max),
+        _ -> {
+          try {
+            return budget.forPart(() ->
+                Strings.matching(
+                    all.stream().reduce(Strings.ANY, patterns::both), min, max, budget));
+          } catch (Budget.SpentException e) {
+            unsupported.add("a pattern or a minLength that takes too long to compile");
+            return Strings.matching(Strings.ANY, 0, max, budget);
+          }
+        });
+  }
+
+  private Optional<Automaton> automaton(String pattern) {
+    return automata.computeIfAbsent(
+        pattern,
+        _ -> {
+          try {
+            return Optional.of(budget.forPart(() -> PatternReader.read(pattern, patterns)));
+          } catch (IllegalArgumentException e) {
+            unsupported.add(
+                "the pattern "
+                    + OneLine.of(pattern, 60)
+                    + (e instanceof Budget.SpentException
+                        ? " (it takes too long to compile)"
+                        : ""));
+            return Optional.empty();
+          }
+        });
+  }
+
+  private Numbers number(List<JsonNode> terms) {
+    Range range = Range.ALL;
+    for (String key : List.of("minimum", "exclusiveMinimum", "maximum", "exclusiveMaximum")) {
+      boolean open = key.startsWith("exclusive");
+      for (BigDecimal bound : all(terms, key).map(JsonNode::decimalValue).toList()) {
+        range =
+            range.and(
+                key.endsWith("inimum")
+                    ? new Range(bound, open, Numbers.FAR, false)
+                    : new Range(Range.ALL.low(), false, bound, open));
+      }
+    }
+    Stream<BigDecimal> whole = allows(terms, "number") ? Stream.empty() : Stream.of(BigDecimal.ONE);
+    Stream<BigDecimal> steps =
+        Stream.concat(whole, all(terms, "multipleOf").map(JsonNode::decimalValue));
+    return Numbers.of(
+        range,
+        steps
+            .reduce((one, other) -> {
+              budget.spend((long) one.precision() * other.precision());
+              return Numbers.commonStep(one, other);
+            })
+            .orElse(null));
+  }
+
+  private static Stream<JsonNode> all(List<JsonNode> terms, String keyword) {
+    return terms.stream().map(term -> term.get(keyword)).filter(Objects::nonNull);
+  }
+
+  private static int least(List<JsonNode> terms, String keyword) {
+    return all(terms, keyword).mapToInt(count -> (int) count.asDouble()).max().orElse(0);
+  }
+
+  private static int most(List<JsonNode> terms, String keyword) {
+    return all(terms, keyword)
+        .mapToInt(count -> (int) count.asDouble())
+        .min()
+        .orElse(Integer.MAX_VALUE);
   }
 }

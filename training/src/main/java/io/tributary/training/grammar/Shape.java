@@ -1,42 +1,106 @@
 package io.tributary.training.grammar;
 
-import java.math.BigDecimal;
-import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
-/** The values that a schema allows. */
-sealed interface Shape {
-  /** Its list is filled after it is made, because a schema may refer to itself. */
-  final class AnyOf implements Shape {
-    final List<Shape> choices = new ArrayList<>();
+/** The values that a schema allows: those of any of its kinds. */
+final class Shape {
+  /** Set after the shape is made, because a schema may refer to itself. */
+  List<Kind> kinds;
+
+  Shape(Kind... kinds) {
+    this.kinds = Arrays.asList(kinds);
   }
 
-  /** One of true, false and null. */
-  record Word(String text) implements Shape {}
+  boolean hasValues() {
+    return !kinds.isEmpty();
+  }
 
-  /** A string; null stands for no restriction. Lengths count code points. */
-  record Text(@Nullable Set<String> among, int minLength, int maxLength, @Nullable Pattern format)
-      implements Shape {
-    static final Text ANY = among(null);
+  /** Values of one JSON type. Kinds are compared by identity. */
+  interface Kind {
+    boolean hasValues();
 
-    static Text among(@Nullable Set<String> values) {
-      return new Text(values, 0, Integer.MAX_VALUE, null);
+    /** How many shapes it holds. */
+    default int parts() {
+      return 0;
+    }
+
+    /** Returns those that are none of these strings, numbers and words. */
+    default Kind without(Collection<?> scalars) {
+      return this;
     }
   }
 
-  record Bound(BigDecimal value, boolean exclusive) {}
+  enum Word implements Kind {
+    TRUE,
+    FALSE,
+    NULL;
 
-  record Numeric(boolean whole, @Nullable Bound least, @Nullable Bound most) implements Shape {}
+    String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
 
-  /** An array; {@code rest} is null if nothing may follow the first items. */
-  record Items(List<Shape> first, @Nullable Shape rest, int minItems, int maxItems)
-      implements Shape {}
+    @Override
+    public boolean hasValues() {
+      return true;
+    }
 
-  /** An object; {@code others} is null if it has only the named keys. */
-  record Fields(Map<String, Shape> named, Set<String> required, @Nullable Shape others)
-      implements Shape {}
+    @Override
+    public Kind without(Collection<?> scalars) {
+      return scalars.contains(this) ? Strings.listed(List.of()) : this;
+    }
+  }
+
+  /** Arrays. */
+  record Items(List<Shape> first, Shape rest, int min, int max, boolean unique) implements Kind {
+    Shape at(int index) {
+      return index < first.size() ? first.get(index) : rest;
+    }
+
+    @Override
+    public int parts() {
+      return first.size();
+    }
+
+    @Override
+    public boolean hasValues() {
+      return min <= max
+          && IntStream.range(0, Math.min(min, first.size() + 1)).allMatch(i -> at(i).hasValues());
+    }
+  }
+
+  /** Keys that an object's schema does not name, and their values. */
+  record Others(Strings keys, Shape value) {}
+
+  /**
+   * Objects.
+   *
+   * @param ordered whether the required keys come in their order, and before any of the others
+   */
+  record Fields(
+      Map<String, Shape> named,
+      List<String> required,
+      boolean ordered,
+      List<Others> others,
+      int min,
+      int max)
+      implements Kind {
+    @Override
+    public int parts() {
+      return named.size() + others.size();
+    }
+
+    @Override
+    public boolean hasValues() {
+      return Math.max(min, required.size()) <= max
+          && required.stream().allMatch(key -> Objects.requireNonNull(named.get(key)).hasValues())
+          && (others.stream().anyMatch(other -> other.value.hasValues())
+              || named.values().stream().filter(Shape::hasValues).count() >= min);
+    }
+  }
 }
