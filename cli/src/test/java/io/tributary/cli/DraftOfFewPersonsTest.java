@@ -1,6 +1,7 @@
 package io.tributary.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @NullMarked
 class DraftOfFewPersonsTest {
@@ -96,6 +98,57 @@ class DraftOfFewPersonsTest {
         .doesNotContain("999", "WARNING");
     assertThat(told)
         .contains("counts as other: leprosy", "dose has 999", "fewer than 10 persons (z)");
+  }
+
+  /** A site's file, whose requirement goes before the one of the environment. */
+  private String requiring(String requirement) throws IOException {
+    new Workspace(directory)
+        .write(
+            "site.yaml",
+            "{coordinator: {host: localhost, port: 1}, home: home, tls: {certificate: a, key: b, ca: c}, data: {path: t.csv, person: k}, policy: {require: %s}}"
+                .formatted(requirement));
+    return " --config ~site.yaml";
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--label y",
+        "--label y --analysis trees",
+        "--label died --analysis logistic --covariates dose,y",
+        "--analysis table-one --group y --covariates dose",
+        "--label y --text note",
+        "--label y --text note --objective multi-label"
+      })
+  void onlyASiteThatRequiresNothingNamesTheClassOfOnePerson(String options) throws IOException {
+    String header = "k,dose,note,died,y";
+    IntFunction<String> row =
+        i ->
+            "p%d,%d,this is the note of visit %d,%d,%s"
+                .formatted(Math.max(i, 11), i % 17, i, i % 2, i < 12 ? "leprosy" : "kind" + i % 3);
+    assertThat(draft(header, 200, row, options + requiring("secure-aggregation")))
+        .contains("[kind0, kind1, kind2]")
+        .doesNotContain("leprosy");
+    assertThat(told).contains("fewer than 10 persons (leprosy)");
+    assertThat(draft(header, 200, row, options + requiring("nothing"))).contains("leprosy]");
+  }
+
+  @Test
+  void ofTwoClassesARareOneIsListedOnlyIfItsNameTellsNothing() throws IOException {
+    String options = "--label y" + requiring("differential-privacy");
+    assertThat(draft("k,x,y", 200, i -> i + "," + i % 17 + (i < 3 ? ",dead" : ",alive"), options))
+        .contains("[alive, dead]");
+    assertThatThrownBy(() ->
+            draft("k,x,y", 200, i -> i + "," + i % 17 + (i < 3 ? ",leprosy" : ",healthy"), options))
+        .hasMessageContaining("(leprosy), and a job needs them");
+    assertThat(directory.resolve("job.yaml")).doesNotExist();
+  }
+
+  @Test
+  void ninePersonsMakeNoDraft() throws IOException {
+    String options = "--label y" + requiring("secure-aggregation");
+    assertThatThrownBy(() -> draft("k,x,y", 90, i -> i % 9 + "," + i + "," + i % 2, options))
+        .hasMessageContaining("only 9 persons");
   }
 
   @Test

@@ -21,6 +21,7 @@ import io.tributary.client.draft.FineTuningDraft;
 import io.tributary.client.draft.ImageDraft;
 import io.tributary.client.draft.JobDraft;
 import io.tributary.client.draft.LanguageModelDraft;
+import io.tributary.client.draft.RareValues;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
@@ -170,7 +171,7 @@ final class JobNewCommand extends Verb {
           "--analysis drafts from a table: state --from FILE, without the options for texts");
       Table table = tables.read(from);
       return write(
-          new AnalysisDraft(table, person(), analysis.asked(), this::warn)
+          new AnalysisDraft(table, person(), rare(), analysis.asked(), this::warn)
               .job(
                   label,
                   name,
@@ -187,7 +188,7 @@ final class JobNewCommand extends Verb {
       if (images.isPresent()) {
         LiveLine.show("checking the images in " + from.getFileName());
         return write(
-            ImageDraft.of(images.get(), from, wanted, model, name, sites, this::remark),
+            ImageDraft.of(images.get(), from, wanted, model, name, sites, rare()),
             "it tells something about your images' labels.");
       }
     }
@@ -211,14 +212,7 @@ final class JobNewCommand extends Verb {
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
             FineTuningDraft.of(
-                corpus,
-                from,
-                wanted,
-                model,
-                name,
-                sites,
-                TextLanguage::otherThanEnglish,
-                this::remark),
+                corpus, from, wanted, model, name, sites, TextLanguage::otherThanEnglish, rare()),
             "its classes or its scaling come from your texts.");
       }
     }
@@ -232,7 +226,7 @@ final class JobNewCommand extends Verb {
         "--label is missing: name the column to predict, or for texts their column by --text. To learn written answers, name --prompt-column and --completion-column");
     String job;
     if (table != null) {
-      job = JobDraft.of(table, person(), label, objective, name, sites, this::warn);
+      job = JobDraft.of(table, person(), rare(), label, objective, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -312,8 +306,8 @@ final class JobNewCommand extends Verb {
     return Optional.of(corpus).filter(any -> model != null && corpus.hasTable());
   }
 
-  private void remark(String text) {
-    warn(DataProblems.warning(text));
+  private RareValues rare() {
+    return new RareValues(tables.stated().requirement(), text -> warn(DataProblems.warning(text)));
   }
 
   private void warn(DataProblem warning) {

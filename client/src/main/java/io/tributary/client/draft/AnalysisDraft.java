@@ -36,9 +36,6 @@ public final class AnalysisDraft {
   private static final int MAX_COLUMNS = 200;
   private static final int MAX_COLUMNS_OF_TREES = 2_000;
 
-  private static final String NEEDS_ALL_LEVELS =
-      "the draft lists them, because you named the column and the analysis needs all its levels. Every site will see them, unless you merge them by data.columns in the site's file (--config)";
-
   private final Table table;
   private final AskedAnalysis asked;
   private final DraftColumns columns;
@@ -48,10 +45,14 @@ public final class AnalysisDraft {
   private boolean nonNegative;
 
   public AnalysisDraft(
-      Table table, String person, AskedAnalysis asked, Consumer<DataProblem> warnings) {
+      Table table,
+      String person,
+      RareValues rareValues,
+      AskedAnalysis asked,
+      Consumer<DataProblem> warnings) {
     this.table = table;
     this.asked = asked;
-    this.columns = DraftColumns.asTheSiteNames(table, person, warnings);
+    this.columns = DraftColumns.asTheSiteNames(table, person, rareValues, warnings);
     if (!Boolean.FALSE.equals(table.source().header())
         && table.names().stream()
             .allMatch(name -> Words.isMissing(name) || Numeral.of(name).isNumber())) {
@@ -109,7 +110,6 @@ public final class AnalysisDraft {
                 String.join("\n  ", lines));
     if (asked.method() == Method.TREES) {
       head = DraftTrees.complete(head, nonNegative);
-      head += columns.repeatsPersons() ? "data:\n  " + JobDraft.PATIENT_IDS + "\n" : "";
     }
     String job = withSites.apply(head, siteColumn);
     JobSpec unusedValid = JobSpec.fromYaml(job);
@@ -130,10 +130,11 @@ public final class AnalysisDraft {
       nonNegative = new DraftedNumber(label).link().isPresent();
       codes(label).ifPresent(lines::add);
     } else if (label.isCategory(MAX_CLASSES)) {
-      columns.tellRare(label, label.rare(label.values()), NEEDS_ALL_LEVELS);
       lines.add(
           "outcome: {name: %s, values: %s}"
-              .formatted(shortForm(label), JobDraft.words(ColumnRoles.levels(label))));
+              .formatted(
+                  shortForm(label),
+                  JobDraft.words(columns.listed(label, ColumnRoles.levels(label)))));
     } else {
       throw columns.refused(
           "has %s different values in %s, but trees predict a number or 2 to %s classes, with five rows a class on average: name another --label"
@@ -370,8 +371,7 @@ public final class AnalysisDraft {
               + column.name()
               + " for a category: name another column");
     }
-    columns.tellRare(column, column.rare(levels), NEEDS_ALL_LEVELS);
-    return levels;
+    return columns.listed(column, levels);
   }
 
   /**
@@ -434,7 +434,7 @@ public final class AnalysisDraft {
       columns.tellRare(
           column,
           rare,
-          "the draft leaves the column out. Merge them by data.columns in the site's file (--config), or name it by --covariates");
+          "the draft leaves the column out. Merge them by data.columns in the site's file (--config)");
       return List.of(DraftColumns.leftOutAsRare(column));
     }
     return later.containsKey(column.index())

@@ -31,13 +31,15 @@ final class DraftColumns {
   private final Consumer<DataProblem> warnings;
   private final int rows;
   private final Persons persons;
+  private final RareValues rareValues;
   private final Vocabulary names;
   private final Map<Integer, String> jobNames = new HashMap<>(); // by column
 
   /** The column of persons is null unless the site states one. */
-  DraftColumns(Table table, String person, Consumer<DataProblem> warnings) {
+  DraftColumns(Table table, String person, RareValues rareValues, Consumer<DataProblem> warnings) {
     this.table = table;
     this.warnings = warnings;
+    this.rareValues = rareValues;
     if (table.rows() < TableExamples.LEAST_ROWS) {
       throw refused(
           "has %s rows but a site needs at least %s"
@@ -45,11 +47,7 @@ final class DraftColumns {
     }
     table.decisions().warnings().forEach(warnings);
     persons = new Persons(table, person);
-    if (persons.count() < Persons.MIN_SHARING) {
-      tell(
-          "the table has only %d persons, so the draft tells of each: draft from more, or from public data"
-              .formatted(persons.count()));
-    }
+    rareValues.requireMany(persons);
     rows =
         IntStream.range(0, table.names().size()).anyMatch(this::endsWithSum) && endsWithoutWords()
             ? table.rows() - 1
@@ -69,8 +67,9 @@ final class DraftColumns {
    * The columns with the names, words and units that {@code data.columns} of a site's file gives
    * them.
    */
-  static DraftColumns asTheSiteNames(Table table, String person, Consumer<DataProblem> warnings) {
-    DraftColumns columns = new DraftColumns(table, person, warnings);
+  static DraftColumns asTheSiteNames(
+      Table table, String person, RareValues rareValues, Consumer<DataProblem> warnings) {
+    DraftColumns columns = new DraftColumns(table, person, rareValues, warnings);
     if (table.source().columns() != null) {
       for (String name : table.source().columns().keySet()) {
         columns.jobNames.putIfAbsent(
@@ -175,6 +174,11 @@ final class DraftColumns {
           "%s has values of fewer than %d persons (%s): %s"
               .formatted(column.name(), persons.min(), DataProblems.some(rare), consequence));
     }
+  }
+
+  /** Those of a column's values that a draft lists where no other value can stand for the rest. */
+  List<String> listed(ColumnProfile column, List<String> all) {
+    return rareValues.listed(column.name(), all, column.rare(all), persons.min(), 2);
   }
 
   /** The values that a predictor lists. It takes all others as one. */

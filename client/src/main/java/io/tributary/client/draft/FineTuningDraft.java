@@ -3,6 +3,8 @@ package io.tributary.client.draft;
 import static io.tributary.common.config.UserErrorException.usage;
 
 import io.tributary.client.data.AnnotatedText;
+import io.tributary.client.data.Records;
+import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.texts.LabelLayout;
 import io.tributary.client.data.texts.TextCorpus;
@@ -31,7 +33,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -74,7 +75,7 @@ public final class FineTuningDraft {
       String name,
       Integer sites,
       Function<Collection<TextDataset>, Optional<String>> otherLanguage,
-      Consumer<String> remarks) {
+      RareValues rare) {
     if (model != null && model.isBlank()) {
       throw usage("--model is empty: name a model, such as " + DEFAULT_MODEL);
     }
@@ -86,9 +87,14 @@ public final class FineTuningDraft {
                 parts.stream()
                     .flatMap(
                         part -> IntStream.range(0, part.textCount()).mapToObj(part::annotated)),
+            parts.stream()
+                .flatMapToLong(part ->
+                    IntStream.range(0, part.textCount())
+                        .mapToLong(text ->
+                            part.persons() == null ? Records.NOBODY : part.persons()[text])),
             layout,
             from,
-            remarks);
+            rare);
     Objective objective = task.objective(wanted.objective());
     boolean pairs = wanted.pairs() || corpus.looksLikePairs();
     if (pairs && !task.texts().allMatch(AnnotatedText::isPair)) {
@@ -187,8 +193,9 @@ public final class FineTuningDraft {
       return "label: " + task.scaling() + end;
     }
     if (objective == Objective.TOKEN_CLASSIFICATION) {
+      List<String> known = new TagSet(earlier).types();
       return (task.marksEntities() ? "entities: " : "classes: ")
-          + JobDraft.words(after(new TagSet(earlier).types(), checked(task.types(), from)))
+          + JobDraft.words(after(known, task.listed(checked(task.types(), from), known, objective)))
           + end;
     }
     List<String> all =
@@ -204,11 +211,13 @@ public final class FineTuningDraft {
                         codes ? Words.key(label) : Normalizer.normalize(label, Normalizer.Form.NFC),
                     TreeMap::new,
                     Collectors.counting()));
-    List<String> classes = classes(labels, from);
-    task.warnOfRare(labels);
+    List<String> classes = task.listed(classes(labels, from), earlier, objective);
     ClassOrder order = ClassOrder.of(classes, labels);
+    Vocabulary listed = Vocabulary.ofValues(classes);
     List<String> twice =
-        labels.keySet().stream().filter(label -> !classes.contains(label)).toList();
+        labels.keySet().stream()
+            .filter(label -> !classes.contains(label) && listed.contains(label))
+            .toList();
     return "classes: "
         + (objective == Objective.MULTI_LABEL
             ? JobDraft.words(after(earlier, classes)) + end + task.splitRemark()

@@ -43,7 +43,8 @@ public final class ImageDraft {
       @Nullable String model,
       @Nullable String name,
       @Nullable Integer sites,
-      Consumer<String> remarks) {
+      RareValues rare) {
+    Consumer<String> remarks = rare.tell();
     Require.that(
         !wanted.pairs(), "--pairs is for texts, but " + from + " holds images: leave it out");
     Require.that(
@@ -57,17 +58,27 @@ public final class ImageDraft {
     LabelLayout layout = LabelLayout.of(corpus.parts(null).values());
     SiteImages images = SiteImages.concat(corpus.read(null, remarks).values());
     images.blankWarning(null).ifPresent(remarks);
-    List<AnnotatedText> labels =
+    long[] persons = images.persons().toArray();
+    int[] labelled =
         IntStream.range(0, images.count())
+            .filter(image -> !images.label(image).isEmpty())
+            .toArray();
+    List<AnnotatedText> labels =
+        IntStream.of(labelled)
             .mapToObj(images::label)
-            .filter(label -> !label.isEmpty())
             .map(label -> new AnnotatedText("", label, Markup.NONE))
             .toList();
     Require.that(
         !labels.isEmpty(),
         from
             + " has no image with a label: put them into a folder for each class, or name a table that lists them");
-    TaskDraft task = new TaskDraft(labels::stream, layout, from, remarks);
+    TaskDraft task =
+        new TaskDraft(
+            labels::stream,
+            IntStream.of(labelled).mapToLong(image -> persons[image]),
+            layout,
+            from,
+            rare);
     Objective objective = task.objective(wanted.objective());
     return """
     # A draft: read it before it goes anywhere. Every site and the coordinator will see it.

@@ -4,7 +4,6 @@ import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.cells.Words;
 import io.tributary.client.data.tables.Table;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.Word;
 import io.tributary.common.job.JobSpec;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -42,28 +40,26 @@ public final class JobDraft {
   public static final String WARNING = "# WARNING: ";
   public static final String EACH_SITE = "# each site must set ";
 
-  /** A site leaves out the rows of a class that the job lacks, so a draft lists them all. */
-  static final String RARE_CLASSES =
-      "the draft lists them as classes, which every site and every user of the model will see. Check for typing errors and totals (--footer-rows), merge them by data.labels, or take them out of a private job";
-
   private JobDraft() {}
 
   public static String of(
       Table table,
       String person,
+      RareValues rare,
       String labelName,
       Objective objective,
       String name,
       Integer sites,
       Consumer<DataProblem> warnings) {
-    TableDraft found = new TableDraft(table, person, labelName, objective, warnings);
+    TableDraft found = new TableDraft(table, person, rare, labelName, objective, warnings);
     ColumnProfile label = found.label();
+    List<String> classes = found.predictsNumber() ? List.of() : found.classes();
     return draft(
         name != null ? name : nameOf(label.name(), "table"),
         found.features(),
         label.name(),
         found.predictsNumber() ? found.scaling() : null,
-        ClassOrder.of(label.values(), label.spellings()),
+        ClassOrder.of(classes, label.spellings()),
         found.repeatsPersons(),
         sites);
   }
@@ -205,23 +201,5 @@ public final class JobDraft {
 
   static String words(Collection<String> values) {
     return values.stream().map(Word::yaml).toList().toString();
-  }
-
-  /** A warning, for the drafter alone, of the classes of only a few texts or images. */
-  static Optional<String> loneClasses(Map<String, Long> spellings) {
-    long min =
-        Math.min(
-            Persons.MIN_SHARING,
-            Math.max(2, spellings.values().stream().mapToLong(count -> count).sum() / 10));
-    List<String> lone =
-        Vocabulary.merged(spellings).entrySet().stream()
-            .filter(label -> label.getValue() < min)
-            .map(Map.Entry::getKey)
-            .toList();
-    return lone.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "fewer than %d records have the labels %s: %s"
-                .formatted(min, OneLine.of(lone.toString()), RARE_CLASSES));
   }
 }

@@ -43,6 +43,13 @@ final class Persons {
     count = count(ofRows);
   }
 
+  /** Takes a number for each row, which the rows of one person share. */
+  Persons(LongStream persons) {
+    statedColumn = -1;
+    ofRows = numbered(persons);
+    count = count(ofRows);
+  }
+
   private static int[] numbered(LongStream persons) {
     Map<Long, Integer> numbers = new HashMap<>();
     return persons.mapToInt(id -> numbers.computeIfAbsent(id, any -> numbers.size())).toArray();

@@ -52,12 +52,13 @@ final class TableDraft {
   TableDraft(
       Table table,
       String person,
+      RareValues rare,
       String labelName,
       Objective objective,
       Consumer<DataProblem> warnings) {
     this.table = table;
     this.objective = objective;
-    columns = new DraftColumns(table, person, warnings);
+    columns = new DraftColumns(table, person, rare, warnings);
     label = columns.named(labelName, "--label");
     if (!Feature.isWord(label.name())) {
       throw columns.refused(
@@ -79,6 +80,10 @@ final class TableDraft {
 
   ColumnProfile label() {
     return label;
+  }
+
+  List<String> classes() {
+    return columns.listed(label, label.values());
   }
 
   boolean predictsNumber() {
@@ -171,7 +176,6 @@ final class TableDraft {
     }
     columns.missingCodes(label).ifPresent(lines::add);
     if (!predictsNumber()) {
-      columns.tellRare(label, label.rare(label.values()), JobDraft.RARE_CLASSES);
       if (objective == null && mayBeSmallCount() && label.holdsAmounts()) {
         lines.add(
             JobDraft.ASSUMED

@@ -2,6 +2,7 @@ package io.tributary.client.draft;
 
 import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.Markup;
+import io.tributary.client.data.Records;
 import io.tributary.client.data.cells.LabelCells;
 import io.tributary.client.data.cells.Numeral;
 import io.tributary.client.data.cells.Words;
@@ -9,6 +10,7 @@ import io.tributary.client.data.texts.LabelLayout;
 import io.tributary.client.train.data.TargetReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.head.ClassMatch;
 import io.tributary.common.job.Objective;
 import io.tributary.common.tags.Tag;
 import io.tributary.common.usage.Require;
@@ -16,15 +18,17 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,15 +43,22 @@ final class TaskDraft {
   private final Supplier<Stream<AnnotatedText>> texts;
   private final LabelLayout layout;
   private final Path from;
-  private final Consumer<String> remarks;
+  private final long[] persons;
+  private final RareValues rare;
 
-  /** An image counts as an empty text with its label. */
+  /**
+   * An image counts as an empty text with its label.
+   *
+   * @param persons the person of each text, or {@link Records#NOBODY}
+   */
   TaskDraft(
       Supplier<Stream<AnnotatedText>> texts,
+      LongStream persons,
       LabelLayout layout,
       Path from,
-      Consumer<String> remarks) {
-    this.remarks = remarks;
+      RareValues rare) {
+    this.persons = persons.toArray();
+    this.rare = rare;
     this.texts = texts;
     this.layout = layout;
     this.from = from;
@@ -57,8 +68,35 @@ final class TaskDraft {
     return texts.get();
   }
 
-  void warnOfRare(Map<String, Long> labels) {
-    JobDraft.loneClasses(labels).ifPresent(remarks);
+  /**
+   * Returns those of the classes or entity types that the draft lists.
+   *
+   * @param known those of the model that the job continues, which tell nothing of these texts
+   */
+  List<String> listed(List<String> classes, List<String> known, Objective objective) {
+    List<String> labels = new ArrayList<>();
+    LongStream.Builder holders = LongStream.builder();
+    Iterator<AnnotatedText> all = texts().iterator();
+    for (int text = 0; all.hasNext(); text++) {
+      for (String label : labelsOf(all.next(), objective).toList()) {
+        labels.add(label);
+        holders.add(persons[text] == Records.NOBODY ? text : persons[text]);
+      }
+    }
+    Persons of = new Persons(holders.build());
+    rare.requireMany(of);
+    List<String> few = ClassMatch.beside(of.rare(classes, labels::get), known);
+    return rare.listed(
+        "the label", classes, few, of.min(), objective == Objective.CLASSIFICATION ? 2 : 1);
+  }
+
+  private Stream<String> labelsOf(AnnotatedText text, Objective objective) {
+    if (objective == Objective.TOKEN_CLASSIFICATION) {
+      return typesOf(text);
+    }
+    return objective == Objective.MULTI_LABEL || layout == LabelLayout.ONE_HOT
+        ? labelSetOf(text)
+        : cellOf(text);
   }
 
   /** The labels of the texts that have just one. */
@@ -67,9 +105,11 @@ final class TaskDraft {
   }
 
   private Stream<String> cells() {
-    return texts()
-        .map(AnnotatedText::label)
-        .filter(label -> label != null && !Words.isMissing(label));
+    return texts().flatMap(TaskDraft::cellOf);
+  }
+
+  private static Stream<String> cellOf(AnnotatedText text) {
+    return Stream.ofNullable(text.label()).filter(label -> !Words.isMissing(label));
   }
 
   /** The stated objective if the texts can serve it, or with null the likeliest. */
@@ -155,9 +195,19 @@ final class TaskDraft {
 
   /** Each label of each text that may have several. */
   Stream<String> labelSets() {
+    return texts().flatMap(TaskDraft::labelSetOf);
+  }
+
+  private static Stream<String> labelSetOf(AnnotatedText text) {
     return Stream.concat(
-        texts().flatMap(text -> text.markup().labels().stream()),
-        cells().flatMap(cell -> LabelCells.WITHOUT_CLASSES.split(cell).stream()));
+        text.markup().labels().stream(),
+        cellOf(text).flatMap(cell -> LabelCells.WITHOUT_CLASSES.split(cell).stream()));
+  }
+
+  private static Stream<String> typesOf(AnnotatedText text) {
+    return text.markup().labels().stream()
+        .map(label -> text.words().isEmpty() ? label : Tag.of(label).type())
+        .filter(type -> !type.isEmpty() && !type.equals(Tag.OUTSIDE));
   }
 
   /** Whether the tags mark entities, and are not such as parts of speech. */
@@ -171,10 +221,7 @@ final class TaskDraft {
   List<String> types() {
     Map<String, Long> types =
         texts()
-            .flatMap(text ->
-                text.markup().labels().stream()
-                    .map(label -> text.words().isEmpty() ? label : Tag.of(label).type()))
-            .filter(type -> !type.isEmpty() && !type.equals(Tag.OUTSIDE))
+            .flatMap(TaskDraft::typesOf)
             .collect(Collectors.groupingBy(type -> type, TreeMap::new, Collectors.counting()));
     Require.that(
         !types.isEmpty(),
@@ -183,7 +230,6 @@ final class TaskDraft {
         !types.keySet().stream().allMatch(type -> Numeral.of(type).isNumber()),
         from
             + " has numbers for tags: name them by data.labels in the file of --config, such as {0: O, 1: B-PER, 2: I-PER}");
-    warnOfRare(types);
     return JobDraft.values(types);
   }
 

@@ -2,6 +2,7 @@ package io.tributary.client.sources;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.config.SitePolicy;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.Resize;
@@ -13,6 +14,7 @@ import io.tributary.client.data.tables.Table;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DataRules;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.usage.Require;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +42,21 @@ public record DataOptions(
     @Nullable String dataset) {
   /** Leaves everything to be detected. */
   public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null, null);
+
+  /** What the site requires of jobs on this data. Without a whole site file, it is the default. */
+  public Requirement requirement() {
+    if (config == null || ConfigReader.readYamlKeys(config).size() == 1) {
+      return SitePolicy.DEFAULT.require();
+    }
+    SiteConfig site = SiteConfig.read(config);
+    Stream<SitePolicy> policies =
+        dataset != null
+            ? Stream.of(site.forDataset(dataset).policy())
+            : Stream.concat(
+                Stream.of(site.policy()),
+                site.datasets().keySet().stream().map(name -> site.forDataset(name).policy()));
+    return policies.map(SitePolicy::require).sorted().findFirst().orElseThrow();
+  }
 
   private @Nullable DataSource atSite(Path path) {
     if (config == null) {

@@ -12,10 +12,4 @@ class DraftedClassesTest {
         .isEqualTo(JobDraft.values(Map.of("Yes", 5L, "no", 4L, "NO", 1L)))
         .containsExactly("no", "Yes");
   }
-
-  @Test
-  void aClassOfOneRowIsNamed() {
-    assertThat(JobDraft.loneClasses(Map.of("good", 9L, "GOOD", 1L, "good.", 1L)).orElseThrow())
-        .contains("[good.]");
-  }
 }

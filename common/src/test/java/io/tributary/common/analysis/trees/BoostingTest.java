@@ -311,7 +311,9 @@ class BoostingTest {
 
     TreePlan plan = new TreePlan(AnalysisProgram.plan(job));
     SiteRows rows =
-        new SiteRows(plan.rules, List.of(column(4000, i -> i / 1000), column(4000, i -> i % 2)));
+        new SiteRows(
+            plan.rules,
+            List.of(column(4000, i -> Math.floorDiv(i, 1000)), column(4000, i -> i % 2)));
     double[] single = TreeRows.heldOut(plan, rows.ofPatients(new long[4000]));
     double[] together = TreeRows.heldOut(plan, rows);
     for (int from = 0; from < 4000; from += 1000) {
