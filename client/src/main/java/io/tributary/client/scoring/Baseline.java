@@ -8,12 +8,12 @@ import io.tributary.common.job.Objective;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.program.JointSteps;
 import io.tributary.common.stated.FirstWeights;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.usage.Require;
 import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.SmallSteps;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class Baseline {
 
   private Baseline(
       JobSpec job, SiteName name, List<SiteSplit> sites, List<LocalTraining> rounds, int repeats) {
-    this.job = JointSteps.inSmallSteps(job);
+    this.job = SmallSteps.of(job);
     this.name = name;
     this.sites = sites;
     this.rounds = rounds;
@@ -91,7 +91,7 @@ public final class Baseline {
 
   /** Each round reads so many examples, rounded up to whole batches. */
   public static Baseline pooled(JobSpec job, List<SiteSplit> sites, List<Long> examplesByRound) {
-    LocalTraining local = JointSteps.inSmallSteps(job).local().withSiteSteps(null);
+    LocalTraining local = SmallSteps.of(job).local().withSiteSteps(null);
     return new Baseline(
         job,
         new SiteName("pooled"),

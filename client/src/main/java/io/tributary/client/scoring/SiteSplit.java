@@ -16,6 +16,7 @@ import io.tributary.common.job.Method;
 import io.tributary.common.program.JointSteps;
 import io.tributary.common.tls.SiteName;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.jobs.SmallSteps;
 import java.util.function.Supplier;
 
 /** A site's training and validation records, exactly as a job has divided them. */
@@ -67,7 +68,7 @@ public final class SiteSplit {
             Math.max(1, Math.min(job.local().batchSize(), split.training().length)));
     if (job.method() == Method.JOINT_STEPS) {
       int records = split.training().length;
-      local = JointSteps.inSmallSteps(job).local();
+      local = SmallSteps.of(job).local();
       local =
           local.withSteps(
               (int)

@@ -1,6 +1,5 @@
 package io.tributary.common.program;
 
-import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
@@ -40,20 +39,6 @@ public final class JointSteps {
     return BigDecimal.valueOf(Math.min(1, job.local().batchSize() / training))
         .round(TWO_DIGITS)
         .doubleValue();
-  }
-
-  /** Returns the job with local steps in small batches, which suit training without noise. */
-  public static JobSpec inSmallSteps(JobSpec job) {
-    return job.method() == Method.JOINT_STEPS
-        ? Exchanges.withOwnNoise(job)
-            .withLocal(
-                LocalTraining.builder()
-                    .learningRate(0.0015)
-                    .finalLearningRate(0.0002)
-                    .batchSize(4)
-                    .steps(10)
-                    .build())
-        : job;
   }
 
   public static JobSpec withRate(JobSpec job, double rate) {

@@ -56,8 +56,6 @@ public final class FineTuningDefaults {
   /** The most tokens of a conversation. */
   public static final int CONVERSATION_TOKENS = 2_048;
 
-  private static final double FINAL_BALANCED_RATE = 0.0002;
-
   /** Only their cards ask for a prefix, so we know these models by name. */
   private static final Pattern E5 =
       Pattern.compile("(?i)intfloat/(multilingual-)?e5-(small|base|large)(-v2)?");
@@ -65,7 +63,6 @@ public final class FineTuningDefaults {
   private final StatedJob stated;
   private final FilledKeys job;
   private final TransformerConfig model;
-  private final PrivateDefaults privately;
   private final boolean writes;
   private final boolean readsImages;
 
@@ -73,7 +70,6 @@ public final class FineTuningDefaults {
     this.stated = stated;
     this.job = job;
     this.model = model;
-    this.privately = new PrivateDefaults(stated, job, model);
     this.writes = model.head().languageModel();
     this.readsImages = model.base().vision() != null;
   }
@@ -133,9 +129,19 @@ public final class FineTuningDefaults {
         : null;
   }
 
+  /** A bias is added to activations, whose size does not follow that of the weights. */
+  private DefaultRates rates() {
+    return DefaultRates.of(
+        job.tunes("bias-only") ? null : Objects.requireNonNull(stated.pretrained()).weightSize());
+  }
+
+  private PrivateDefaults privately() {
+    return new PrivateDefaults(stated, job, model, rates().underNoise());
+  }
+
   void fillModel(Pretrained.Tokens tokens, boolean solvesHead) {
     if (solvesHead && stated.isPrivate()) {
-      privately.fillUnderNoisyHead();
+      privately().fillUnderNoisyHead();
     }
     if (readsWholeConversations()) {
       job.fill(
@@ -233,8 +239,8 @@ public final class FineTuningDefaults {
   }
 
   void fillRounds(IntSupplier sites) {
-    if (privately.applies()) {
-      privately.fillRounds();
+    if (privately().applies()) {
+      privately().fillRounds();
     } else if (hasSchedule()) {
       job.fill("rounds", BalancedRounds.ROUNDS, BALANCED + "; large sites get more");
     }
@@ -266,13 +272,10 @@ public final class FineTuningDefaults {
   void fillTraining(boolean solvesHead, @Nullable List<String> classes) {
     boolean sized = job.has("local.steps") || job.has("local.epochs");
     if (job.is("local.optimizer", "sgd")) {
-      job.fill(
-          "local.learning-rate",
-          rounded(sgdRate()),
-          "default for SGD with this tuning, clipping and privacy");
+      rates().fillFirst(job, sgdRate(), "default for SGD with this tuning, clipping and privacy");
     }
-    if (privately.applies()) {
-      privately.fillTraining();
+    if (privately().applies()) {
+      privately().fillTraining();
     } else if (hasSchedule()) {
       fillSchedule();
     }
@@ -291,7 +294,7 @@ public final class FineTuningDefaults {
         fillSteps();
       }
     }
-    job.fill("local.learning-rate", adamRate(), "default for AdamW and this model.tuning.kind");
+    rates().fillFirst(job, adamRate(), "default for AdamW and this model.tuning.kind");
     job.fill("local.batch-size", writes ? 4 : 16, USUAL);
     if (!job.has("local.epochs")) {
       job.fill("local.steps", STEPS, USUAL);
@@ -325,7 +328,10 @@ public final class FineTuningDefaults {
         && !job.is("local.optimizer", "sgd")
         && job.has("local.learning-rate")) {
       double first = job.at("local.learning-rate").asDouble();
-      job.fill("local.final-learning-rate", Math.min(first, FINAL_BALANCED_RATE), BALANCED);
+      job.fill(
+          "local.final-learning-rate",
+          Math.min(first, rates().scaled(DefaultRates.LAST_BALANCED)),
+          BALANCED);
     }
     if (!job.has("local.epochs")) {
       int usual = BalancedRounds.SMALL_SITE_STEPS;
@@ -345,8 +351,8 @@ public final class FineTuningDefaults {
 
     job.fill("local.batch-size", 2, BALANCED);
     if (!job.has("local.learning-rate") && job.tunes("lora")) {
-      job.fill("local.learning-rate", 0.0015, BALANCED);
-      job.fill("local.final-learning-rate", FINAL_BALANCED_RATE, BALANCED);
+      rates().fillFirst(job, DefaultRates.FIRST_BALANCED, BALANCED);
+      rates().fillFinal(job, DefaultRates.LAST_BALANCED, BALANCED);
     }
     job.fill("aggregation", BalancedRounds.MEAN, BALANCED + ": a large site counts by its steps");
     int quorum = job.at("round.quorum").asInt(job.at("round.cohort").asInt());
@@ -355,15 +361,23 @@ public final class FineTuningDefaults {
 
   /** LoRA's customary 0.0002 is too low for the few steps of a federation. */
   private double adamRate() {
-    if (job.tunes("head-only")) {
+    if (trainsPretrainedMatrices()) {
+      return 0.00005;
+    } else if (job.tunes("head-only")) {
       return readsImages ? 0.002 : 0.01; // an image's vector is several times as long as a text's
     }
-    return job.tunes("full") ? 0.00005 : writes ? 0.002 : 0.001;
+    return writes ? 0.002 : 0.001;
+  }
+
+  /** A language model's head is not new, and the rate of a new one destroys it. */
+  private boolean trainsPretrainedMatrices() {
+    return job.tunes("full") || (writes && job.tunes("head-only"));
   }
 
   /** Clipping bounds a step. Without it, a third of the rate already diverges. */
   private double sgdRate() {
-    double rate = job.tunes("full") ? 0.03 : !job.tunes("head-only") ? 0.3 : readsImages ? 0.1 : 1;
+    double rate =
+        trainsPretrainedMatrices() ? 0.03 : !job.tunes("head-only") ? 0.3 : readsImages ? 0.1 : 1;
     if (stated.isPrivate()) {
       return 3 * rate; // the mean of the records' clipped gradients is short
     }

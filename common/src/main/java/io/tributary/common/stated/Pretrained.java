@@ -30,6 +30,8 @@ import org.slf4j.LoggerFactory;
  * @param classes of that head
  * @param pooling as the checkpoint was trained; null where there is no choice
  * @param weights the digest of trained tensors on top of that base, from which the job starts
+ * @param weightSize the usual root mean square of a language model's matrices, which its default
+ *     rates follow; null for other models, and in jobs that release 0.5.0 stored
  */
 @NullMarked
 public record Pretrained(
@@ -38,7 +40,8 @@ public record Pretrained(
     @Nullable Pooling pooling,
     boolean embedsSentences,
     Tokens tokens,
-    @Nullable String weights) {
+    @Nullable String weights,
+    @Nullable Double weightSize) {
   private static final Logger LOG = LoggerFactory.getLogger(Pretrained.class);
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
@@ -62,6 +65,9 @@ public record Pretrained(
     Checks.required("pretrained.model", model);
     Checks.required("pretrained.model.base", model.base());
     Checks.required("pretrained.tokens", tokens);
+    if (weightSize != null) {
+      Checks.range("pretrained.weight-size", weightSize, Double.MIN_VALUE, Double.MAX_VALUE);
+    }
   }
 
   public Pretrained(
@@ -70,7 +76,7 @@ public record Pretrained(
       @Nullable Pooling pooling,
       boolean embedsSentences,
       Tokens tokens) {
-    this(model, classes, pooling, embedsSentences, tokens, null);
+    this(model, classes, pooling, embedsSentences, tokens, null, null);
   }
 
   /** Returns it with other outputs of a head that is not the base's own. */
@@ -95,7 +101,8 @@ public record Pretrained(
         pooling,
         embedsSentences,
         tokens,
-        weights);
+        weights,
+        weightSize);
   }
 
   /**

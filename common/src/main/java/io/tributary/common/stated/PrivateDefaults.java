@@ -1,7 +1,5 @@
 package io.tributary.common.stated;
 
-import static io.tributary.common.stated.FilledKeys.rounded;
-
 import io.tributary.common.job.PrivateScore;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
@@ -12,7 +10,8 @@ import org.jspecify.annotations.NullMarked;
 
 /** The defaults of fine-tuning under differential privacy: a noisy head, DP-SGD and joint steps. */
 @NullMarked
-record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model) {
+record PrivateDefaults(
+    StatedJob stated, FilledKeys job, TransformerConfig model, DefaultRates rates) {
   static final String SAMPLE_RATE = "local.sample-rate";
 
   private static final String DP_SGD = "default under DP-SGD";
@@ -97,21 +96,20 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
           (model.head().languageModel() ? 0.003 : 0.01)
               * (job.at("model.tuning.freeze-a").asBoolean() ? 1 : 0.5)
               * Math.sqrt(100 / Math.max(100, steps));
-      job.fill("local.learning-rate", rounded(rate), DP_SGD);
+      rates.fillFirst(job, rate, DP_SGD);
     }
   }
 
   /**
-   * Exact answers need few, long steps. The rate was fitted to SmolLM2, of width 576, in ten rounds
-   * at epsilon 8. Wider models tend to have smaller weights, which bear less noise. At the lowest
-   * rate, the noise adds up as under the other rule.
+   * Exact answers need few, long steps. The rate was fitted to SmolLM2 in ten rounds at epsilon 8.
+   * At the lowest rate, the noise adds up as under the other rule.
    */
   private void fillAnswers() {
     double rate = fittedRate(10);
     job.fill("local.steps", 4, DP_SGD);
     job.fill("local.batch-size", 32, DP_SGD);
-    job.fill("local.learning-rate", rounded(rate), DP_SGD);
-    job.fill("local.final-learning-rate", rounded(rate / 5), DP_SGD);
+    rates.fillFirst(job, rate, DP_SGD);
+    rates.fillFinal(job, rate / 5, DP_SGD);
   }
 
   /** A key that works on a site's own steps or on its update keeps those. */
@@ -136,7 +134,7 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
                 || stated.keys().at("/privacy/shared-noise").asBoolean()));
   }
 
-  /** The rate follows the width, epsilon and the steps for the reasons of the local steps' rate. */
+  /** The rate follows epsilon and the steps for the reasons of the local steps' rate. */
   private void fillJointSteps() {
     job.fill(
         "local.batch-size",
@@ -148,15 +146,18 @@ record PrivateDefaults(StatedJob stated, FilledKeys job, TransformerConfig model
     if (!job.has("local.learning-rate")) {
       double rate =
           0.7 * fittedRate(JOINT_ROUNDS) * (job.is("model.tuning.freeze-a", "true") ? 1 : 0.5);
-      job.fill("local.learning-rate", rounded(rate), JOINT);
-      job.fill("local.final-learning-rate", rounded(0.3 * rate), JOINT);
+      rates.fillFirst(job, rate, JOINT);
+      rates.fillFinal(job, 0.3 * rate, JOINT);
     }
   }
 
   private double fittedRate(int fittedRounds) {
+    // Where the size of the weights was not stored, the width stands in: wide models have small
+    // ones.
+    double narrow = rates.weightSize() == null ? Math.min(1, 576.0 / model.width()) : 1;
     double fitted =
         0.02
-            * StrictMath.pow(Math.min(1, 576.0 / model.width()), 2)
+            * StrictMath.pow(narrow, 2)
             * Math.sqrt(Math.min(8, Math.abs(job.at("privacy.epsilon").asDouble())) / 8);
     return Math.max(0.007, fitted)
         * Math.sqrt(fittedRounds / Math.max(fittedRounds, job.at("rounds").asDouble()));

@@ -13,13 +13,13 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.TableConfig;
-import io.tributary.common.program.JointSteps;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.common.usage.Require;
 import io.tributary.simulation.attack.Corpus;
 import io.tributary.simulation.attack.Trial;
 import io.tributary.simulation.run.Workers;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.jobs.SmallSteps;
 import io.tributary.training.table.ScaledRows;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class OwnJobs {
   /** Reads a job, and refuses one that cannot be attacked. */
   public static JobSpec read(Path job) {
     // The attacks read updates, and joint steps send none.
-    JobSpec own = JointSteps.inSmallSteps(JobFiles.read(job, () -> Trial.SITES));
+    JobSpec own = SmallSteps.of(JobFiles.read(job, () -> Trial.SITES));
     Require.that(
         !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
     Require.that(

@@ -186,7 +186,8 @@ final class ContinuedModels {
             null,
             false,
             Pretrained.Tokens.NONE,
-            CachedStarts.keep(start, history));
+            CachedStarts.keep(start, history),
+            null);
     return stated
         .on(
             job.classes() == null

@@ -63,7 +63,9 @@ public final class StatedJobs {
             read.classes(),
             read.pooling(),
             read.embedsSentences(),
-            TrainedTokens.of(model, job)));
+            TrainedTokens.of(model, job),
+            null,
+            model.head().languageModel() ? WeightSizes.of(model.base()) : null));
   }
 
   /**
