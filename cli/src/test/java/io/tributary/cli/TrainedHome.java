@@ -146,7 +146,8 @@ final class TrainedHome implements AutoCloseable {
                         uploads.source(part.getKey(), task),
                         part.getValue().weight(),
                         Digest.fromHex(part.getValue().updateDigest())))
-                .toList())
+                .toList(),
+            Optional.empty())
         .join();
     ModelReference next =
         models.publish(new ModelStore.Draft(round, 1, base, folded, new TreeMap<>())).join();

@@ -4,6 +4,7 @@ import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.JobSpec;
@@ -92,7 +93,9 @@ final class JobFetchCommand extends JobCommand.OneJob {
               : "warning: no round was completed, so this job has not trained the model at all.");
       return;
     }
-    if (JobViews.state(job) == ShownState.STOPPED
+    if (JobViews.state(job) == ShownState.FAILED) {
+      text.println("warning: the job has failed: " + OneLine.ofEach(String.valueOf(job.reason())));
+    } else if (JobViews.state(job) == ShownState.STOPPED
         && spec.keep() == JobSpec.Keep.BEST
         && new ModelDirectory(directory).description().round() < job.round()) {
       text.println(
@@ -118,6 +121,9 @@ final class JobFetchCommand extends JobCommand.OneJob {
         && !Files.exists(directory.resolve(ModelDirectory.TOKENIZER_FILE))) {
       text.println(
           "Only the sites have its tokenizer: copy their tokenizer.json into that directory.");
+    }
+    if (JobViews.state(job) == ShownState.FAILED) {
+      return;
     }
     List<String> uses = NextSteps.afterSimulation(spec, directory);
     if (uses.isEmpty()) {

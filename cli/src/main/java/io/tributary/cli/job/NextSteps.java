@@ -150,7 +150,9 @@ public final class NextSteps {
   /** The commands without the program's name. */
   static List<String> words(JobSpec job, JobSummary summary, Path coordinator) {
     List<String> lines = new ArrayList<>();
-    if (summary.modelDirectory() != null && !onlySitesCanUse(job)) {
+    if (summary.modelDirectory() != null
+        && !onlySitesCanUse(job)
+        && ShownState.of(summary.outcome()) != ShownState.FAILED) {
       lines.add(use(job.modelConfig(), Path.of(summary.modelDirectory()), ""));
       ModelUse.serve(job.modelConfig(), Path.of(shown(Path.of(summary.modelDirectory()))))
           .ifPresent(lines::add);

@@ -10,6 +10,7 @@ import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.measures.Scored;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.results.Round;
 import io.tributary.coordinator.results.RoundsTable;
@@ -47,6 +48,9 @@ public final class RunEnding {
 
   /** Says how good the job's model is. */
   public void scores(RunResult run) {
+    if (run.conclusion().filter(RoundRecord.Conclusion::fails).isPresent()) {
+      return; // the outcome has said why, and the job has no model of its own
+    }
     JobSpec job = run.job();
     String data =
         job.evaluatesOnTest() ? "test" : job.protectsRecords() ? "capped validation" : "validation";

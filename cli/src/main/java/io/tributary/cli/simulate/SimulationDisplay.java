@@ -166,6 +166,7 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
         say("The rounds above are from an earlier call, which resumes here.");
       }
       out.println(table.row(new Round(job, record, line.wallSeconds())));
+      record.retreatText().ifPresent(out::println);
     }
   }
 

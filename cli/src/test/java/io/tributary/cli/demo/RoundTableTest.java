@@ -41,6 +41,9 @@ class RoundTableTest {
         0.1,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 

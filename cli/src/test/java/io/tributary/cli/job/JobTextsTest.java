@@ -36,6 +36,9 @@ class JobTextsTest {
             0,
             null,
             null,
+            null,
+            null,
+            null,
             null);
     JobStatus status =
         new JobStatus(

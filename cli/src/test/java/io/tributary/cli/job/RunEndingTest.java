@@ -40,7 +40,7 @@ class RunEndingTest {
     RoundRecord.HeldOut held = new RoundRecord.HeldOut(loss, loss, 1, "", List.of());
     return new RoundRecord(
         "j", number, 1, outcome, "", "", List.of(), List.of(), "", "", held, 0, 0, 0, 0, null, null,
-        null);
+        null, null, null, null);
   }
 
   private List<String> lines() {

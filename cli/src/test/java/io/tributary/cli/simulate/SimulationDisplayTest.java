@@ -64,6 +64,9 @@ class SimulationDisplayTest {
             0,
             null,
             null,
+            null,
+            null,
+            null,
             null));
     return lastLine();
   }

@@ -12,13 +12,14 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Retreat;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.WireLimits;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 
 /**
  * What the clients of a simulation keep, in the memory of their process: one copy of a model for
@@ -42,13 +43,13 @@ public final class SharedMemory {
   }
 
   /** For clients whose trainings a cluster does, with {@link #prepare}. */
-  public SharedMemory(Function<TrainingTask, Ticket> cluster) {
+  public SharedMemory(BiFunction<TrainingTask, Retreat, Ticket> cluster) {
     this.storage =
         new MemoryStorage(
             cluster == null
                 ? null
                 : (order, task) -> {
-                  Ticket ticket = cluster.apply(task);
+                  Ticket ticket = cluster.apply(task, order.stage().retreat());
                   return MemoryStorage.ready(
                       order, ticket.bytes(), order.terms().declared(ticket.metrics()));
                 });

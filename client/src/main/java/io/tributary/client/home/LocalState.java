@@ -71,13 +71,13 @@ public final class LocalState {
     return before(round, 0, job);
   }
 
-  /** The same where so many of the first rounds were exchanges, which leave no state. */
-  public synchronized Vectors before(int round, int exchanges, JobSpec job) throws IOException {
-    int counted = newest(NEXT, round, hasReceipt);
+  /** The same where so many of the first rounds leave no state: exchanges, or diverged rounds. */
+  public synchronized Vectors before(int round, int forgotten, JobSpec job) throws IOException {
+    int counted = newest(NEXT, round, other -> other > forgotten && hasReceipt.test(other));
     if (seeksLostFiles) {
-      requireNoneLost(counted, round, exchanges);
+      requireNoneLost(counted, round, forgotten);
     }
-    int late = newest(LATE, round, other -> other > counted);
+    int late = newest(LATE, round, other -> other > Math.max(counted, forgotten));
     float[][] last = counted == 0 ? null : read(counted + NEXT, job);
     return new Vectors(
         last == null ? null : last[0],
@@ -87,8 +87,8 @@ public final class LocalState {
   }
 
   /** An older file must not stand in for a lost one. Without any, the site begins anew. */
-  private void requireNoneLost(int counted, int round, int exchanges) {
-    for (int lost = round - 1; lost > Math.max(counted, exchanges); lost--) {
+  private void requireNoneLost(int counted, int round, int forgotten) {
+    for (int lost = round - 1; lost > Math.max(counted, forgotten); lost--) {
       if (hasReceipt.test(lost)) {
         Path path = directory.resolve(lost + NEXT);
         if (counted > 0) {

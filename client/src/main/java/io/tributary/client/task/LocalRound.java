@@ -43,6 +43,7 @@ final class LocalRound implements Algorithm.Site {
   private final SiteName site;
   private final int round;
   private final int sequence; // of the receipt, which counts exchanges too
+  private final int forgotten; // the sequence up to which there is no state
 
   private final BitSet leftOut;
   private final LocalTrainer trainer;
@@ -59,7 +60,8 @@ final class LocalRound implements Algorithm.Site {
   LocalRound(
       TaskOrder order, SiteName site, float[] offered, LocalTrainer trainer, TaskControl control) {
     this.terms = order.terms();
-    this.job = terms.job();
+    this.job = order.stage().retreat().slowed(terms.job());
+    this.forgotten = order.id().round() - order.stage().round() + order.stage().retreat().round();
     this.layout = job.modelConfig().layout();
     this.site = site;
     this.round = order.stage().round();
@@ -89,7 +91,7 @@ final class LocalRound implements Algorithm.Site {
     LocalState state = job.keepsStateAtSites() ? storage.state(site, run) : null;
     float[] leftOver = new float[0];
     if (state != null) {
-      LocalState.Vectors before = state.before(sequence, sequence - round, job);
+      LocalState.Vectors before = state.before(sequence, forgotten, job);
       leftOver = before.leftOver();
       own =
           before.own() != null

@@ -107,7 +107,10 @@ public record PrivateWork(int sequence, @Nullable Stage stage, double sigma, dou
       return LongStream.of(steps.gradientSum(rate, sigma, progress)).asDoubleStream().toArray();
     }
     float[] delta =
-        steps.train(job.local().learningRate(stage.round(), job.rounds()), sigma, progress);
+        steps.train(
+            stage.retreat().slowed(job).local().learningRate(stage.round(), job.rounds()),
+            sigma,
+            progress);
     return IntStream.range(0, delta.length).mapToDouble(i -> delta[i]).toArray();
   }
 }

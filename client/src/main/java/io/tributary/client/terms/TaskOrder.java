@@ -37,8 +37,20 @@ public record TaskOrder(
   /** Returns the task at the offered stage, or refuses one that its job does not have. */
   public TaskOrder at(Stage offered) {
     RoundProgram program = RoundProgram.of(terms.job());
-    if (!program.has(Trait.EXTRA_STEPS) || id.kind() != TaskId.Kind.TRAIN) {
+    if (id.kind() != TaskId.Kind.TRAIN) {
       return this;
+    } else if (offered.retreat().count() > 0
+        && offered.retreat().round() >= Math.min(id.round(), offered.round())) {
+      throw new TaskRefusedException("the task says that the job went back in a later round");
+    } else if (!program.has(Trait.EXTRA_STEPS)) {
+      return new TaskOrder(
+          id,
+          jobDigest,
+          model,
+          terms,
+          masking,
+          context,
+          Kinds.with(stage, "retreat", offered.retreat()));
     }
     Optional<String> objection = program.objection(id.round(), offered);
     if (objection.isPresent()) {

@@ -23,4 +23,9 @@ public interface FoldHook {
    */
   FoldCounts around(Path baseModel, List<FoldInput> updates, ServerStep step, Fold fold)
       throws IOException;
+
+  /** Whether the run measures an attack, so that no round is taken back and no verdict given. */
+  default boolean isExperiment() {
+    return false;
+  }
 }

@@ -68,8 +68,13 @@ public record TrainingJob(
    * @param sites whose validation data they cover; 0 for a simulation's test set
    * @param choseCheckpoint whether the same data chose this model as the job's best
    */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Evaluation(
-      int sites, long examples, Map<String, Double> scores, boolean choseCheckpoint) {
+      int sites,
+      long examples,
+      Map<String, Double> scores,
+      boolean choseCheckpoint,
+      @Nullable Verdict verdict) {
     public Evaluation {
       Checks.required("scores", scores);
       scores.forEach(Checks::required);

@@ -74,9 +74,10 @@ public record JointStepProgram(JobSpec job) implements RoundProgram {
     float[] weights = read(from.model(), layout.parameterCount());
     float[] moments =
         step.round() == 1 ? new float[2 * count] : read(from.state().orElseThrow(), 2 * count);
-    double rate = job.local().learningRate(step.round(), job.rounds());
-    double meanBias = 1 - StrictMath.pow(BETA_1, step.round());
-    double squareBias = 1 - StrictMath.pow(BETA_2, step.round());
+    Retreat retreat = step.stage().retreat();
+    double rate = retreat.slowed(job).local().learningRate(step.round(), job.rounds());
+    double meanBias = 1 - StrictMath.pow(BETA_1, step.round() - retreat.round());
+    double squareBias = 1 - StrictMath.pow(BETA_2, step.round() - retreat.round());
     int at = 0;
     for (TensorSpec tensor : layout.trainableTensors()) {
       double kept = tensor.shape().size() > 1 ? 1 - rate * job.local().weightDecay() : 1;

@@ -1,5 +1,6 @@
 package io.tributary.common.program;
 
+import io.tributary.common.config.Kinds;
 import io.tributary.common.masks.SummedValues;
 import java.util.Optional;
 
@@ -39,6 +40,14 @@ public record RoundStep(
   static RoundStep ofSums(
       int sequence, Stage stage, Payload payload, SummedValues values, SiteRule sites) {
     return new RoundStep(sequence, stage, payload, values.bytes(), Optional.of(values), sites);
+  }
+
+  /** Returns the step in a job that has gone back so. */
+  public RoundStep after(Retreat retreat) {
+    return retreat.count() == 0 || isExchange()
+        ? this
+        : new RoundStep(
+            sequence, Kinds.with(stage, "retreat", retreat), payload, bytes, summed, sites);
   }
 
   /** Returns the job's round. */

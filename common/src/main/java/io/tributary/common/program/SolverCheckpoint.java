@@ -56,10 +56,13 @@ record SolverCheckpoint(JobSpec job, RoundProgram.Checkpoint files, SolverState 
                   layer.rewrite(weights, model, exchange.apply(layer.read(weights))),
                   before == null ? 0 : before.copyTo(after, ofServer))
               : uploads.aggregate(
-                  job.serverStep(
-                      step.round(),
-                      files.state().filter(any -> ofServer > 0 && step.round() > 1),
-                      state));
+                  step.stage()
+                      .retreat()
+                      .slowed(job)
+                      .serverStep(
+                          step.round(),
+                          files.state().filter(any -> ofServer > 0 && step.round() > 1),
+                          state));
       return new RoundProgram.Written(
           written.model(), written.state() + solver.write(after, ofServer));
     } catch (UncheckedIOException e) {

@@ -26,7 +26,8 @@ public record Stage(
     int exchange,
     List<Float> standardization,
     List<Float> offsets,
-    Pool pool) {
+    Pool pool,
+    Retreat retreat) {
 
   /**
    * What sites are told if the least cell applies to their totals.
@@ -40,6 +41,16 @@ public record Stage(
 
   public Stage(Kind kind, int round, int exchange) {
     this(kind, round, exchange, List.of(), List.of(), Pool.NONE);
+  }
+
+  public Stage(
+      Kind kind,
+      int round,
+      int exchange,
+      List<Float> standardization,
+      List<Float> offsets,
+      Pool pool) {
+    this(kind, round, exchange, standardization, offsets, pool, Retreat.NONE);
   }
 
   /** The kinds of work. */
@@ -77,12 +88,12 @@ public record Stage(
 
   public Stage asking(NoisyQuery query, List<Float> centreAndScale) {
     return new Stage(
-        Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets, Pool.NONE);
+        Kind.valueOf(query.name()), round, exchange, centreAndScale, offsets, Pool.NONE, retreat);
   }
 
   /** Returns it with the news of which classes have enough persons. */
   Stage told(List<Boolean> enough) {
-    return new Stage(kind, round, exchange, standardization, offsets, new Pool(0, enough));
+    return new Stage(kind, round, exchange, standardization, offsets, new Pool(0, enough), retreat);
   }
 
   /** Returns the classes, or the cells, that have too few persons at all sites together. */
@@ -95,7 +106,9 @@ public record Stage(
   }
 
   public Stage withOffsets(List<Float> others, Standardization along) {
-    return others.isEmpty() ? this : new Stage(kind, round, exchange, along.values(), others, pool);
+    return others.isEmpty()
+        ? this
+        : new Stage(kind, round, exchange, along.values(), others, pool, retreat);
   }
 
   /** Returns the parameters with which a site computes its sums, or trains its adapters. */
@@ -158,7 +171,8 @@ public record Stage(
         stage.getExchange(),
         stage.getStandardizationList(),
         stage.getLogitOffsetsList(),
-        new Pool(stage.getSampleSeed(), stage.getEnoughList()));
+        new Pool(stage.getSampleSeed(), stage.getEnoughList()),
+        new Retreat(stage.getRetreats(), stage.getLastRetreat()));
   }
 
   public JobStage toProto() {
@@ -170,6 +184,8 @@ public record Stage(
         .addAllLogitOffsets(offsets)
         .setSampleSeed(pool.seed())
         .addAllEnough(pool.enough())
+        .setRetreats(retreat.count())
+        .setLastRetreat(retreat.round())
         .build();
   }
 

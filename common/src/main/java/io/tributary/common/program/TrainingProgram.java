@@ -66,6 +66,7 @@ public record TrainingProgram(JobSpec job) implements RoundProgram {
   @Override
   public Written advance(RoundStep step, Checkpoint from, Uploads uploads, Path model, Path state)
       throws IOException {
-    return uploads.aggregate(job.serverStep(step.round(), from.state(), state));
+    return uploads.aggregate(
+        step.stage().retreat().slowed(job).serverStep(step.round(), from.state(), state));
   }
 }

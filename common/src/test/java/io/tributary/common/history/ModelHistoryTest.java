@@ -37,7 +37,7 @@ class ModelHistoryTest {
         .at(
             rounds,
             new TrainingJob.Sites(2, 1, new TreeMap<>(Map.of("north", rounds, "south", 1))),
-            new TrainingJob.Evaluation(2, 9, Map.of("loss", 0.5), false));
+            new TrainingJob.Evaluation(2, 9, Map.of("loss", 0.5), false, null));
   }
 
   private static TrainingJob noisy(String name, int rounds, double epsilon, double delta) {

@@ -1,5 +1,7 @@
 package io.tributary.coordinator.job;
 
+import io.tributary.common.config.Kinds;
+import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.Scores;
@@ -15,7 +17,6 @@ import io.tributary.coordinator.round.HeldOutLoss;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,10 +43,10 @@ public final class BestRound {
 
   private final JobSpec job;
   private final Convergence convergence;
+  private final Divergence divergence;
   private final Set<String> inHead = new HashSet<>(); // the sites of all solves
-  // The first candidate, and the first that other sites scored. One differs from any best round.
-  private final Map<Set<String>, Integer> roundsByScorers = new LinkedHashMap<>();
   private RoundRecord scored; // the newest that the convergence knows
+  private RoundRecord first;
   private RoundRecord best;
   private RoundRecord latest;
 
@@ -53,12 +54,14 @@ public final class BestRound {
   public BestRound(JobSpec job, List<RoundRecord> records) {
     this.job = job;
     this.convergence = new Convergence(job);
+    this.divergence = new Divergence(job);
     records.forEach(this::add);
   }
 
   /** Takes the next record. */
   public void add(RoundRecord record) {
     if (record.heldOut() != null) {
+      first = first == null ? record : first;
       latest = record;
       if (record.heldOut().loss() != null) {
         convergence.add(
@@ -76,9 +79,6 @@ public final class BestRound {
               || (job.model().base() != null
                   && (job.model().textConfig().head().languageModel()
                       || job.model().base().classifier()));
-      if (trained && record.heldOut().loss() != null && roundsByScorers.size() < 2) {
-        roundsByScorers.putIfAbsent(scorers(record), record.round());
-      }
       // An added class may have no validation record to show its gain.
       boolean knowsMore = addSitesOfSolve(record) || isFirstContinuedHead(record);
       if (trained
@@ -90,10 +90,62 @@ public final class BestRound {
         best = record;
       }
     }
+    divergence.add(record, record.equals(best));
   }
 
-  /** Takes the kept record anew, with its masked total. */
+  /** Takes a new record. Returns it with the job's conclusion if no round follows it. */
+  RoundRecord addAndConclude(RoundRecord record) {
+    add(record);
+    if (record.round() == 0
+        || !record.equals(latest)
+        || (record.round() < job.rounds() && whyEnough() == null)) {
+      return record;
+    }
+    RoundRecord concluded =
+        Kinds.with(
+            record,
+            "conclusion",
+            divergence.conclude(record, kept(true).orElseThrow()).orElse(null));
+    replace(record, concluded);
+    return concluded;
+  }
+
+  Divergence divergence() {
+    return divergence;
+  }
+
+  /** Returns the conclusion of a job whose last round is recorded. */
+  public Optional<RoundRecord.Conclusion> conclusion() {
+    return Optional.ofNullable(latest).map(RoundRecord::conclusion);
+  }
+
+  /** Returns the models that the job may still keep or go back to. */
+  public Set<String> neededDigests() {
+    return Stream.concat(kept(true).stream(), divergence.good().stream())
+        .map(RoundRecord::modelDigest)
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns the initial model's loss at the sites that scored a later one. It is null if one of
+   * them has not scored the initial model.
+   */
+  public Double initialLossBeside(RoundRecord.HeldOut later) {
+    if (first == null
+        || later == null
+        || later.loss() == null
+        || first.heldOut().coversSameAs(later)) {
+      return first == null ? null : first.heldOut().loss();
+    }
+    return LossChange.of(job, first.heldOut(), later)
+        .filter(change -> change.sites().size() == LossChange.reports(later).size())
+        .map(LossChange::earlier)
+        .orElse(null);
+  }
+
+  /** Takes a record anew, with its masked total or its conclusion. */
   void replace(RoundRecord kept, RoundRecord summed) {
+    divergence.replace(kept, summed);
     best = kept.equals(best) ? summed : best;
     latest = kept.equals(latest) ? summed : latest;
     scored = kept.equals(scored) ? summed : scored;
@@ -107,6 +159,9 @@ public final class BestRound {
   }
 
   private boolean isBetter(RoundRecord record) {
+    if (first.format() != null && !areComparable(best, record)) {
+      return true; // a stored job's best round must not change, so only in the newer format
+    }
     return (BalancedRounds.wereIn(job) ? SiteBySite.of(best, record) : Optional.<SiteBySite>empty())
         .map(SiteBySite::favoursLater)
         .orElseGet(() -> loss(record, best) < loss(best, record));
@@ -122,7 +177,7 @@ public final class BestRound {
   /** Returns whether a solve had a new site. The shared sites cannot show what its classes gain. */
   private boolean addSitesOfSolve(RoundRecord record) {
     if (!Trait.COUNTS_CLASSES.holdsFor(job)
-        || job.masksUpdates()
+        || (job.masksUpdates() && Trait.LOCAL_STEPS.holdsFor(job))
         || inHead.size() >= RoundProgram.of(job).maxSites()
         || record.outcome().equals("initial")
         || !HeadState.Solve.gaveHead(record.headSolve(), record.reason())) {
@@ -135,7 +190,8 @@ public final class BestRound {
             : record.sites().stream()
                 .filter(site -> site.state().equals("folded"))
                 .map(RoundRecord.Site::site);
-    return inHead.addAll(sites.toList());
+    boolean isFirst = inHead.isEmpty();
+    return inHead.addAll(sites.toList()) && !(isFirst && job.masksUpdates());
   }
 
   /** A round that leaves the best model as it is has not fallen behind. */
@@ -167,8 +223,22 @@ public final class BestRound {
 
   /** The record of the model that a completed job keeps; of any other job, of its newest. */
   public Optional<RoundRecord> kept(boolean completed) {
+    if (completed && replacesLast()) {
+      return divergence.good();
+    }
     return Optional.ofNullable(
         completed && job.keep() == JobSpec.Keep.BEST && best != null ? best : latest);
+  }
+
+  private boolean replacesLast() {
+    return conclusion().map(RoundRecord.Conclusion::keptRound).isPresent();
+  }
+
+  /** Whether a job in this state has come to its end, and chosen its model. */
+  public boolean hasChosen(ShownState state) {
+    return state == ShownState.COMPLETED
+        || (state == ShownState.FAILED
+            && conclusion().filter(RoundRecord.Conclusion::fails).isPresent());
   }
 
   /**
@@ -182,9 +252,7 @@ public final class BestRound {
 
   /** The record of the model that a job in this state gives. */
   public Optional<RoundRecord> keptIn(ShownState state) {
-    return afterStop()
-        .filter(any -> state == ShownState.STOPPED)
-        .or(() -> kept(state == ShownState.COMPLETED));
+    return afterStop().filter(any -> state == ShownState.STOPPED).or(() -> kept(hasChosen(state)));
   }
 
   /** Why no further round is needed; null if one is. */
@@ -201,7 +269,8 @@ public final class BestRound {
     if (target != null && accuracy != null && accuracy.value() >= target) {
       return "evaluate.target-accuracy: " + target + " is reached";
     }
-    return job.stopAfter() != null && latest.round() - best.round() >= job.stopAfter()
+    int since = Math.max(best.round(), divergence.retreat().round());
+    return job.stopAfter() != null && latest.round() - since >= job.stopAfter()
         ? "stop-after: no better validation loss for "
             + job.stopAfter()
             + (job.stopAfter() == 1 ? " round" : " rounds")
@@ -246,9 +315,11 @@ public final class BestRound {
           notes.addAll(shares.notes());
           adviceOn(shares).map(JobNote::result).ifPresent(notes::add);
         });
-    if (best.round() != latest.round()) {
+    if (conclusion().filter(end -> end.verdict() == Verdict.UNCLEAR).isPresent()) {
+      notes.add(JobNote.result("The job's verdict: " + Verdict.UNCLEAR.text() + "."));
+    }
+    if (best.round() != latest.round() && !replacesLast()) {
       notes.add(JobNote.result(earlierBest()));
-      otherScorers().map(JobNote::warning).ifPresent(notes::add);
     }
     notConverged().map(JobNote::warning).ifPresent(notes::add);
     return Collections.unmodifiableList(notes);
@@ -283,24 +354,7 @@ public final class BestRound {
             + (BalancedRounds.wereIn(job)
                 ? " In balanced rounds each site counts alike, and with exact answers a later round wins unless clearly fewer are right."
                 : "");
-    return Stream.concat(
-            Stream.of(JobNote.result(kept)),
-            otherScorers().map(how -> JobNote.warning("Note that " + how + ".")).stream())
-        .toList();
-  }
-
-  private Optional<String> otherScorers() {
-    Set<String> own = scorers(best);
-    return roundsByScorers.entrySet().stream()
-        .filter(other -> !other.getKey().equals(own))
-        .findFirst()
-        .map(other ->
-            "different sites scored round %s (%s of them) and round %s (%s), so rounds are compared on the sites that they share, if any"
-                .formatted(other.getValue(), other.getKey().size(), best.round(), own.size()));
-  }
-
-  private static Set<String> scorers(RoundRecord record) {
-    return reports(record).map(RoundRecord.SiteLoss::site).collect(Collectors.toSet());
+    return List.of(JobNote.result(kept));
   }
 
   private String earlierBest() {

@@ -68,7 +68,8 @@ final class JobReporter {
     boolean completed = state == ShownState.COMPLETED;
     Optional<RoundRecord> kept = history.best().keptIn(state);
     boolean chosen =
-        completed || (state == ShownState.STOPPED && history.best().afterStop().isPresent());
+        history.best().hasChosen(state)
+            || (state == ShownState.STOPPED && history.best().afterStop().isPresent());
     Optional<RoundRecord.HeldOut> heldOut =
         kept.filter(record -> chosen || JobRounds.describes(record, context.job(), published))
             .map(RoundRecord::heldOut);
@@ -77,7 +78,7 @@ final class JobReporter {
         state.toString(),
         reason == null ? heldOut.map(RoundRecord.HeldOut::whyNoLoss).orElse(null) : reason,
         JobRounds.done(context.ledger(), context.job(), published),
-        history.initialLoss(),
+        history.best().initialLossBeside(heldOut.orElse(null)),
         heldOut.map(RoundRecord.HeldOut::loss).orElse(null),
         kept.filter(any -> chosen)
             .map(RoundRecord::modelDigest)

@@ -423,7 +423,9 @@ public final class JobRunner {
     }
   }
 
-  private void train(ModelReference base, Optional<Recovered> recovered) {
+  private void train(ModelReference from, Optional<Recovered> recovered) {
+    ModelReference base =
+        Kinds.with(from, "next", from.next().after(history.best().divergence().retreat()));
     try {
       foundCommittee();
     } catch (StatementException e) {
@@ -564,7 +566,12 @@ public final class JobRunner {
   private void finish(ModelReference newest) {
     RoundRecord kept = history.best().kept(true).orElseThrow();
     int last = newest.next().roundsDone();
-    String why = last < context.spec().rounds() ? history.best().whyEnough() : null;
+    Optional<RoundRecord.Conclusion> conclusion = history.best().conclusion();
+    boolean fails = conclusion.filter(RoundRecord.Conclusion::fails).isPresent();
+    String why =
+        conclusion
+            .map(RoundRecord.Conclusion::reason)
+            .orElseGet(() -> last < context.spec().rounds() ? history.best().whyEnough() : null);
     if (context.spec().rounds() == 0 && kept.heldOut().loss() == null) {
       ending.end(
           JobState.FAILED,
@@ -574,7 +581,9 @@ public final class JobRunner {
               .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
               .orElse(kept.heldOut().whyNoLoss()));
     } else if (kept.round() == last && kept.modelDigest().equals(newest.digest())) {
-      if (closingTotal(kept).isPresent()) {
+      if (fails) {
+        ending.end(JobState.FAILED, why);
+      } else if (closingTotal(kept).isPresent()) {
         deliver(newest, newest.round(), kept, why);
       } else {
         ending.end(JobState.COMPLETED, why);
@@ -584,7 +593,13 @@ public final class JobRunner {
           .pending()
           .whenDone(
               context.models().finish(kept.round(), kept.modelDigest()),
-              model -> deliver(model, kept.round(), kept, why),
+              model -> {
+                if (fails) {
+                  ending.end(JobState.FAILED, why);
+                } else {
+                  deliver(model, kept.round(), kept, why);
+                }
+              },
               failure -> bestIsLost(failure, kept.round(), last));
     }
   }

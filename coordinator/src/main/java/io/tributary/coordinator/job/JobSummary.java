@@ -10,10 +10,11 @@ import io.tributary.common.job.ShownState;
  * @param job its name
  * @param outcome {@code completed}, {@code failed}, {@code stopped}, or of a job that goes on later
  *     {@code paused} or {@code suspended}
- * @param reason why it did not complete; if it did, why its last model has no held-out loss, absent
- *     if it has
+ * @param reason why it did not complete; if it did, why it ended early, keeps an earlier model or
+ *     has no validation loss
  * @param rounds committed rounds
- * @param heldOutLossInitial of the initial weights; absent if too few sites reported
+ * @param heldOutLossInitial of the initial weights, at the sites of {@code heldOutLossFinal};
+ *     absent unless all of these have reported it
  * @param heldOutLossFinal of the model that is kept; absent if too few sites reported
  * @param modelDigest SHA-256 of the published model; absent if there is none
  * @param modelDirectory where it is

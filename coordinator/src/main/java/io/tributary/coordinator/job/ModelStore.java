@@ -9,6 +9,7 @@ import io.tributary.coordinator.round.UpdateReceipt;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -76,14 +77,18 @@ public interface ModelStore {
    */
   CompletableFuture<ModelReference> reopen(ModelRow head);
 
-  /** Folds updates into a new model that is not published yet. */
-  CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates);
+  /** Folds updates into a new model that is not published yet, and perhaps takes that back. */
+  CompletableFuture<Void> fold(
+      ModelReference base, List<FoldInput> updates, Optional<RoundRecord.TakenBack> back);
+
+  /** Whether a new job recovers from divergence and gets a verdict. */
+  boolean guardsTraining();
 
   /** Makes what was folded last the durable head: sealed, logged, in the ledger, described. */
   CompletableFuture<ModelReference> publish(Draft draft);
 
-  /** This model stays when newer ones are published, in place of the one that was named before. */
-  void retain(String digest);
+  /** These models stay when newer ones are published, in place of those that were named before. */
+  void retain(Set<String> digests);
 
   /** Returns the threshold that was fitted for the model that the job starts from, if any was. */
   default Optional<Double> firstThreshold() {

@@ -229,7 +229,7 @@ public final class PrivateResults {
   }
 
   /** A site's budget may make it add somewhat more than the job needs. */
-  private static double marginOfLoss(JobSpec job, long sites, long records) {
+  static double marginOfLoss(JobSpec job, long sites, long records) {
     double sigma =
         Accountant.leastNoise(
                 job.privacy().epsilon(),

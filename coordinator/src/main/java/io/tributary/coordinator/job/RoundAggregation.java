@@ -119,10 +119,14 @@ final class RoundAggregation {
     opening = Optional.empty();
   }
 
-  void fold(RoundEffect.Fold fold) {
+  void fold(RoundEffect.Fold fold, RoundHistory history) {
+    Optional<RoundRecord.TakenBack> back =
+        model.next().isExchange()
+            ? Optional.empty()
+            : history.takeBack(plan.round(), round.state().tasks());
     context.activity().stopAll(context.now());
     pending.whenDone(
-        context.models().fold(model, inputs(fold.contributions())),
+        context.models().fold(model, inputs(fold.contributions()), back),
         nothing ->
             whenVerified(() -> round.handle(new RoundEvent.Folded(context.now(), fold.attempt()))),
         failure ->

@@ -445,7 +445,7 @@ final class RoundDriver extends Phase implements OpenRound {
         pausing = SlowSites.outOfTime(context, name(), Timeout.DEADLINE, late);
       }
       case RoundEffect.SetAside _ -> pausing = notOpened();
-      case RoundEffect.Fold fold -> aggregation.fold(fold);
+      case RoundEffect.Fold fold -> aggregation.fold(fold, history);
       case RoundEffect.Publish(int attempt) -> aggregation.publish(attempt);
       case RoundEffect.EraseUpload(SiteName site, int attempt) ->
           context.uploads().erase(site, task(attempt));

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
@@ -55,6 +56,8 @@ final class RoundHistory {
   /** Under which the initial weights are evaluated and recorded. */
   static final int INITIAL_ATTEMPT = 1;
 
+  private static final int FORMAT = 2;
+
   private record Key(int round, int attempt) {}
 
   private final JobContext context;
@@ -94,6 +97,7 @@ final class RoundHistory {
     for (String json : context.ledger().records(context.runId())) {
       try {
         RoundRecord record = JSON.readValue(json, RoundRecord.class);
+        best.add(record);
         remember(record);
         context.progress().restore(record.pace());
       } catch (JsonProcessingException e) {
@@ -192,8 +196,20 @@ final class RoundHistory {
     return List.copyOf(recent);
   }
 
-  Double initialLoss() {
-    return initial == null ? null : initial.loss();
+  /** Says whether the round after the last record is taken back, before its fold and after it. */
+  Optional<RoundRecord.TakenBack> takeBack(int sequence, SiteTasks tasks) {
+    String metric = JobSpec.TRAINING_METRICS.getFirst();
+    return best.divergence()
+        .decide(() ->
+            context.ledger().uploads(context.runId(), sequence).stream()
+                .filter(row ->
+                    row.state() == UploadRow.State.COMMITTED
+                        || row.state() == UploadRow.State.FOLDED)
+                .filter(row ->
+                    tasks.containsKey(row.site()) && tasks.get(row.site()).receipt().isPresent())
+                .filter(row -> row.metrics().containsKey(metric))
+                .collect(
+                    Collectors.toMap(row -> row.site().value(), row -> row.metrics().get(metric))));
   }
 
   FrozenSites frozen() {
@@ -250,7 +266,13 @@ final class RoundHistory {
             (wallMillis - busyMillis) / MILLIS_PER_SECOND,
             context.progress().pace(),
             result.solve().map(solve -> KebabCase.of(solve.outcome())).orElse(null),
-            classes.untrainedAfter(sites));
+            classes.untrainedAfter(sites),
+            outcome.equals("initial") && context.models().guardsTraining() ? FORMAT : null,
+            outcome.equals("committed")
+                ? takeBack(result.sequence(), attempt.tasks()).orElse(null)
+                : null,
+            null);
+    record = best.addAndConclude(record);
     remember(record);
     // durable before the next attempt opens: afterwards the ledger cannot rebuild it
     context.ledger().addRecord(context.runId(), round, attempt.attempt(), Json.of(record));
@@ -261,6 +283,7 @@ final class RoundHistory {
 
   private void logScores(RoundRecord record) {
     RoundRecord.HeldOut heldOut = record.heldOut();
+    record.retreatText().ifPresent(text -> LOG.info("job={} {}", context.runId(), text));
     if (heldOut != null && heldOut.scores() != null) {
       LOG.info(
           "job={} round={} {}",
@@ -276,10 +299,9 @@ final class RoundHistory {
       recent.removeFirst();
     }
     recent.addLast(record);
-    best.add(record);
     frozen.add(record);
     classes.add(record);
-    best.kept(true).ifPresent(kept -> context.models().retain(kept.modelDigest()));
+    context.models().retain(best.neededDigests());
     if (record.outcome().equals("initial")) {
       initial = record.heldOut();
     }

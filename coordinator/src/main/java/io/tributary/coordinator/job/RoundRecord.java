@@ -2,6 +2,8 @@ package io.tributary.coordinator.job;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.history.Verdict;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.measures.Measure;
@@ -10,8 +12,11 @@ import io.tributary.common.measures.Scored;
 import io.tributary.common.program.SummedScores;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,6 +53,9 @@ import java.util.stream.Stream;
  *     {@code lacks-classes} or {@code cut-short}; absent without one
  * @param untrainedClasses those of which this job has given the model no record, as hexadecimal
  *     bytes in which class i is bit i % 8 of byte i / 8; absent if that is not known
+ * @param format 2 in the first record of a job that takes diverged rounds back and gets a verdict
+ * @param takenBack present if the round diverged, and published an earlier model
+ * @param conclusion only in the record of a job's last round
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RoundRecord(
@@ -68,7 +76,64 @@ public record RoundRecord(
     double overheadSeconds,
     List<SitePace> pace,
     String headSolve,
-    String untrainedClasses) {
+    String untrainedClasses,
+    Integer format,
+    TakenBack takenBack,
+    Conclusion conclusion) {
+
+  /**
+   * Where a diverged job went back to.
+   *
+   * @param rateDivisor of the job's learning rate in the rounds that follow
+   */
+  public record TakenBack(int toRound, String toDigest, int rateDivisor) {}
+
+  /**
+   * Whether a job has helped.
+   *
+   * @param initialLoss and {@code lastLoss} are of the sites that scored both models
+   * @param keptRound present if its model replaces the one that {@code keep} chose
+   */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Conclusion(
+      Verdict verdict, Double initialLoss, Double lastLoss, Integer keptRound) {
+    public boolean fails() {
+      return verdict == Verdict.WORSE;
+    }
+
+    /** Returns why the job fails or keeps an earlier model; null if it does neither. */
+    String reason() {
+      String losses =
+          lastLoss == null || lastLoss <= initialLoss
+              ? ""
+              : String.format(
+                  Locale.ROOT, "; the loss went from %.4f to %.4f", initialLoss, lastLoss);
+      return fails()
+          ? verdict.text() + losses + ". Lower local.learning-rate"
+          : keptRound == null
+              ? null
+              : "the last model was clearly worse, so it kept that of round " + keptRound + losses;
+    }
+  }
+
+  /** Says that the round was taken back, if it was. */
+  public Optional<String> retreatText() {
+    return Optional.ofNullable(takenBack)
+        .map(to ->
+            "Training diverged, so round %d went back to the model of round %d, cleared the momentum, and lowered the learning rate to 1/%d of the job's."
+                .formatted(round, to.toRound(), to.rateDivisor()));
+  }
+
+  /** Returns the training loss of each aggregated site that reported one. */
+  Map<String, Double> trainingLosses() {
+    Map<String, Double> losses = new HashMap<>();
+    for (Site site : SiteRounds.aggregated(this)) {
+      Optional.ofNullable(site.metrics())
+          .map(metrics -> metrics.get(JobSpec.TRAINING_METRICS.getFirst()))
+          .ifPresent(loss -> losses.put(site.site(), loss));
+    }
+    return losses;
+  }
 
   /**
    * How a site has behaved in the job so far.
@@ -286,7 +351,7 @@ public record RoundRecord(
                   measure -> new Measured(mainScore.get(measure.key()), null, null)));
     }
 
-    private Double value(Measure measure) {
+    Double value(Measure measure) {
       return new Scored(null, null, null, scores, null, main(), null).value(measure);
     }
 

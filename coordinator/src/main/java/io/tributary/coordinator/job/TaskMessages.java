@@ -66,14 +66,19 @@ final class TaskMessages {
             .setModel(model.manifest().toProto())
             .setRemainingMillis(Math.max(1, remainingMillis))
             .setUpdatesHeld(updatesHeld(site, task));
-    if (context.program().has(Trait.EXTRA_STEPS)) {
-      RoundStep next = model.next();
+    RoundStep next = model.next();
+    if (context.program().has(Trait.EXTRA_STEPS) || next.stage().retreat().count() > 0) {
       offer.setStage(
           (task.kind() == TaskId.Kind.TRAIN ? next.stage() : Stage.training(next.roundsDone()))
               .toProto());
     }
     if (withCommittee) {
-      context.masks().ifPresent(masks -> offer.setCommittee(masks.members().committee()));
+      context
+          .masks()
+          .ifPresent(masks ->
+              offer
+                  .setCommittee(masks.members().committee())
+                  .setJoinsSolve(masks.joining().contains(site)));
     }
     boolean unusedSent =
         context.gateway().send(site, Envelope.newBuilder().setTaskOffer(offer).build());

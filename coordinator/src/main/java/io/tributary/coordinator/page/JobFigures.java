@@ -6,6 +6,7 @@ import static io.tributary.common.page.Sheet.row;
 
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.JobYaml;
 import io.tributary.common.job.PrivacyRules;
@@ -161,6 +162,14 @@ final class JobFigures {
     }
     facts.putAll(
         facts(
+            "verdict",
+            result
+                .conclusion()
+                .map(end ->
+                    Cell.of(
+                        end.verdict().text(),
+                        end.verdict() == Verdict.BETTER ? Look.PLAIN : Look.WARN))
+                .orElse(null),
             "the model is",
             all.scores() == null ? null : all.scores().verdict(),
             "the scores cover",

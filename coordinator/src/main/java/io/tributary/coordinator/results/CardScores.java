@@ -17,7 +17,8 @@ public final class CardScores {
   private CardScores() {}
 
   /** Returns a round's scores under the card's names, unless it has no loss. */
-  public static Optional<TrainingJob.Evaluation> of(Round round, boolean keptAsBest) {
+  public static Optional<TrainingJob.Evaluation> of(
+      Round round, boolean keptAsBest, Optional<RoundRecord.Conclusion> conclusion) {
     RoundRecord.HeldOut scored = round.record().heldOut();
     if (scored == null || scored.loss() == null) {
       return Optional.empty();
@@ -61,7 +62,8 @@ public final class CardScores {
             round.job().evaluatesOnTest() ? 0 : (int) sites,
             scored.exampleCount(),
             values,
-            keptAsBest));
+            keptAsBest || conclusion.map(RoundRecord.Conclusion::keptRound).isPresent(),
+            conclusion.map(RoundRecord.Conclusion::verdict).orElse(null)));
   }
 
   /** A claim that would make the model look more private needs the report of every contributor. */

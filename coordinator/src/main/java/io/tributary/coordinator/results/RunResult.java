@@ -39,7 +39,10 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
 
   public static RunResult of(JobSpec job, JobView view, List<RoundRecord> records) {
     RunResult all = of(job, records);
-    return keepsBest(job, ShownState.of(view.state())) ? all.keeping(view.modelDigest()) : all;
+    ShownState state = ShownState.of(view.state());
+    return keepsBest(job, state) || (state.isEnded() && all.conclusion().isPresent())
+        ? all.keeping(view.modelDigest())
+        : all;
   }
 
   public static RunResult of(JobSpec job, JobDetails details) {
@@ -87,6 +90,11 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
   /** Returns the scores of the job's model at all sites. */
   public Scored after() {
     return kept.map(Round::all).orElse(Scored.NOTHING);
+  }
+
+  /** Says whether the job has helped, once its last round is recorded. */
+  public Optional<RoundRecord.Conclusion> conclusion() {
+    return rounds.reversed().stream().findFirst().map(last -> last.record().conclusion());
   }
 
   public List<RoundRecord> records() {

@@ -33,6 +33,7 @@ import io.tributary.coordinator.job.ModelReference;
 import io.tributary.coordinator.job.ModelStore;
 import io.tributary.coordinator.job.ModelStore.Draft;
 import io.tributary.coordinator.job.RemoteSum;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
@@ -98,7 +99,7 @@ public final class FileModelStore implements ModelStore {
   private final boolean
       keepAll; // else the head, and the one before it, which sites may still fetch
   private Optional<ModelRow> examined = Optional.empty(); // confined to the lane
-  private volatile String retained = "";
+  private volatile Set<String> retained = Set.of();
   private volatile RemoteSum remote; // null unless uploads are tickets
 
   private volatile FoldHook hook = (base, updates, step, own) -> own.write(Optional.empty(), step);
@@ -219,8 +220,13 @@ public final class FileModelStore implements ModelStore {
   }
 
   @Override
-  public void retain(String digest) {
-    retained = digest;
+  public void retain(Set<String> digests) {
+    retained = digests;
+  }
+
+  @Override
+  public boolean guardsTraining() {
+    return !hook.isExperiment();
   }
 
   @Override
@@ -259,7 +265,8 @@ public final class FileModelStore implements ModelStore {
   }
 
   @Override
-  public CompletableFuture<Void> fold(ModelReference base, List<FoldInput> updates) {
+  public CompletableFuture<Void> fold(
+      ModelReference base, List<FoldInput> updates, Optional<RoundRecord.TakenBack> back) {
     return lane.perform(() -> {
       try {
         StepUploads uploads = new LiveUploads(base, updates);
@@ -271,10 +278,22 @@ public final class FileModelStore implements ModelStore {
                 models.unsealedFile(NEXT),
                 models.unsealedStateFile(NEXT));
         counts = uploads.counts;
+        if (back.isPresent()) {
+          String digest = back.get().toDigest();
+          checksums =
+              TakeBack.to(
+                  models.weightsFile(digest),
+                  spec,
+                  models.unsealedFile(NEXT),
+                  models.unsealedStateFile(NEXT),
+                  checksums);
+        }
         crash.reached(CrashMoment.UPDATES_FOLDED);
       } finally {
         // After the head was read, so that no damage is too late to be seen.
         examined = Optional.empty();
+        back.ifPresent(
+            to -> requireSound(new ModelRow(to.toRound(), to.toDigest(), Optional.empty())));
         ledger.head(job.runId()).ifPresent(this::requireSound);
       }
     });
@@ -386,7 +405,7 @@ public final class FileModelStore implements ModelStore {
     try {
       models.describe(description(head.next().roundsDone(), head.digest()));
       List<ModelRow> published = ledger.models(job.runId(), keepAll ? 0 : round + 1 - KEPT_MODELS);
-      Set<String> kept = new HashSet<>(Set.of(retained));
+      Set<String> kept = new HashSet<>(retained);
       published.forEach(model -> kept.add(model.digest()));
       newest(published, sendsState() ? KEPT_MODELS : KEPT_STATES)
           .forEach(model -> model.optimizerState().ifPresent(kept::add));

@@ -13,6 +13,8 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.program.AnalysisProgram;
+import io.tributary.common.program.Retreat;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.RoundStep;
 import io.tributary.common.receipts.LogEntry;
@@ -20,6 +22,7 @@ import io.tributary.common.receipts.Pseudonyms;
 import io.tributary.common.receipts.StatementBodies;
 import io.tributary.common.receipts.StatementException;
 import io.tributary.common.store.DurableFiles;
+import io.tributary.common.store.Json;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.common.wire.Digest;
@@ -27,6 +30,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.SpoolCipher;
 import io.tributary.common.wire.v1.SignedStatement;
 import io.tributary.coordinator.job.JobMasks;
+import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.UploadRow;
@@ -114,6 +118,7 @@ public final class LogReplay {
   private final ModelAggregator released;
 
   private final long stateValues;
+  private final List<RoundRecord> takenBack = new ArrayList<>();
   private Optional<Digest> stateBefore = Optional.empty(); // as the log names it
 
   private LogReplay(
@@ -165,6 +170,12 @@ public final class LogReplay {
 
   private List<Round> all() throws IOException {
     List<Round> results = new ArrayList<>();
+    for (String json : ledger.records(job.runId())) {
+      RoundRecord record = Json.MAPPER.readValue(json, RoundRecord.class);
+      if (record.takenBack() != null) {
+        takenBack.add(record);
+      }
+    }
     while (true) {
       List<SignedStatement> page = ledger.log(job.runId(), results.size(), PAGE);
       if (page.isEmpty()) {
@@ -178,6 +189,7 @@ public final class LogReplay {
         Set<String> kept = new HashSet<>(); // what the next round starts from
         result.actual().ifPresent(kept::add);
         stateBefore.ifPresent(state -> kept.add(state.hex()));
+        takenBack.forEach(record -> kept.add(record.takenBack().toDigest()));
         scratch.keepOnly(kept);
       }
     }
@@ -268,8 +280,7 @@ public final class LogReplay {
     return Optional.empty();
   }
 
-  private Path base(LogEntry entry) throws NotReplayable {
-    String digest = entry.baseDigest().hex();
+  private Path model(String digest) throws NotReplayable {
     if (Files.exists(scratch.weightsFile(digest))) {
       return scratch.weightsFile(digest);
     }
@@ -284,10 +295,20 @@ public final class LogReplay {
 
   private FoldCounts advance(LogEntry entry, ModelAggregator aggregator)
       throws IOException, NotReplayable {
-    RoundProgram program = RoundProgram.of(job.spec());
+    // Releases up to 0.5.0 withheld less of an analysis.
+    RoundProgram program =
+        aggregator.equals(released) && job.spec().method().isAnalysis()
+            ? new AnalysisProgram(job.spec(), false)
+            : RoundProgram.of(job.spec());
     List<FoldInput> inputs = inputs(entry);
-    var from = new RoundProgram.Checkpoint(base(entry), stateBefore(entry));
-    RoundStep step = program.after(entry.sequence() - 1, from).next();
+    var from = new RoundProgram.Checkpoint(model(entry.baseDigest().hex()), stateBefore(entry));
+    RoundStep next = program.after(entry.sequence() - 1, from).next();
+    List<RoundRecord> earlier =
+        takenBack.stream().filter(record -> record.round() < next.round()).toList();
+    RoundStep step =
+        earlier.isEmpty()
+            ? next
+            : next.after(new Retreat(earlier.size(), earlier.getLast().round()));
     StepUploads uploads =
         new StepUploads(ledger, job, step, entry.baseDigest(), inputs) {
           @Override
@@ -296,9 +317,15 @@ public final class LogReplay {
             return new RoundProgram.Written(aggregator.modelChecksum(), aggregator.stateChecksum());
           }
         };
-    var unusedChecksums =
-        program.advance(
-            step, from, uploads, scratch.unsealedFile(NEXT), scratch.unsealedStateFile(NEXT));
+    Path model = scratch.unsealedFile(NEXT);
+    Path state = scratch.unsealedStateFile(NEXT);
+    RoundProgram.Written written = program.advance(step, from, uploads, model, state);
+    for (RoundRecord record : takenBack) {
+      if (record.round() == step.round() && !step.isExchange()) {
+        written =
+            TakeBack.to(model(record.takenBack().toDigest()), job.spec(), model, state, written);
+      }
+    }
     return uploads.counts;
   }
 

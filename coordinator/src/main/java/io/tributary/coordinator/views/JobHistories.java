@@ -10,6 +10,7 @@ import io.tributary.common.history.PlanNote;
 import io.tributary.common.history.TrainingJob;
 import io.tributary.common.job.Scores;
 import io.tributary.common.model.BaseModel;
+import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobRounds;
 import io.tributary.coordinator.job.RoundRecord;
 import io.tributary.coordinator.ledger.JobRow;
@@ -187,6 +188,11 @@ public final class JobHistories {
         new StoredPlans(home)
             .notes(job).stream().flatMap(note -> note.after(sites.keySet()).stream()).toList();
     Optional<Round> round = own.map(record -> new Round(job.spec(), record));
+    BestRound best = new BestRound(job.spec(), records);
+    Optional<RoundRecord.Conclusion> conclusion =
+        best.conclusion()
+            .filter(any -> best.hasChosen(job.shownState()))
+            .filter(any -> best.kept(true).orElseThrow().modelDigest().equals(digest));
     return CardScores.withReports(
             Kinds.with(withClasses(job, own), "plan", plan), records, own, sites.keySet())
         .withThreshold(
@@ -198,6 +204,8 @@ public final class JobHistories {
             rounds,
             new TrainingJob.Sites(
                 sites.size(), Collections.frequency(sites.values(), rounds), sites),
-            round.flatMap(kept -> CardScores.of(kept, JobViews.keepsBest(job))).orElse(null));
+            round
+                .flatMap(kept -> CardScores.of(kept, JobViews.keepsBest(job), conclusion))
+                .orElse(null));
   }
 }

@@ -197,7 +197,7 @@ public final class JobViews {
     if (recent.isEmpty()) {
       return List.of();
     }
-    String best = keepsBest(row) ? keptDigest(row, ledger.head(row.runId())) : null;
+    String best = mayKeepEarlier(row) ? keptDigest(row, ledger.head(row.runId())) : null;
     IntFunction<List<RoundRecord>> recordsFrom =
         best == null
             ? from -> records(ledger, row, from)
@@ -221,6 +221,13 @@ public final class JobViews {
   /** Whether a job now gives its best checkpoint in place of its newest. */
   static boolean keepsBest(JobRow row) {
     return RunResult.keepsBest(row.spec(), row.shownState());
+  }
+
+  /** The same, or a job whose conclusion may have replaced its last model. Its reason says that. */
+  private static boolean mayKeepEarlier(JobRow row) {
+    return keepsBest(row)
+        || ((row.state() == JobState.COMPLETED || row.state() == JobState.FAILED)
+            && !row.reason().isEmpty());
   }
 
   /**
@@ -264,6 +271,7 @@ public final class JobViews {
         .map(JobNote::of)
         .forEach(notes::add);
     method.stream().map(JobNote::warning).forEach(notes::add);
+    records.forEach(record -> record.retreatText().map(JobNote::warning).ifPresent(notes::add));
     notes.addAll(coverage.notes(row.state(), () -> stored.stated(row)));
     return notes;
   }
@@ -299,8 +307,7 @@ public final class JobViews {
   /** Of the model that the job's directory describes; null if there is none. */
   String keptDigest(JobRow row, Optional<ModelRow> head) {
     String newest = head.map(ModelRow::digest).orElse(null);
-    boolean completed = row.state() == JobState.COMPLETED;
-    if (newest == null || !keepsBest(row)) {
+    if (newest == null || !mayKeepEarlier(row)) {
       return newest;
     }
     if (bestDigests.size() > MAX_LISTED) {
@@ -311,12 +318,18 @@ public final class JobViews {
             row.runId(),
             any -> {
               BestRound rounds = new BestRound(row.spec(), records(ledger, row));
-              return (completed ? rounds.kept(true) : rounds.afterStop())
+              return (row.state() == JobState.STOPPED
+                      ? rounds.afterStop()
+                      : rounds
+                          .kept(true)
+                          .filter(_ -> keepsBest(row) || rounds.conclusion().isPresent())
+                          .filter(_ -> rounds.hasChosen(row.shownState())))
                   .map(RoundRecord::modelDigest)
                   .orElse(newest);
             });
     // A job that an earlier release stopped has its newest model until a coordinator starts here.
-    return !completed && CoordinatorHome.job(home, row.name()).modelDirectory().describes(newest)
+    return row.state() == JobState.STOPPED
+            && CoordinatorHome.job(home, row.name()).modelDirectory().describes(newest)
         ? newest
         : best;
   }
@@ -431,7 +444,7 @@ public final class JobViews {
         row.shownState().toString(),
         row.reason().isEmpty() ? noLoss : row.reason(),
         JobRounds.done(ledger, row, head),
-        last == null ? null : new Round(row.spec(), records.getFirst()).storedLoss(),
+        last == null ? null : best.initialLossBeside(last.record().heldOut()),
         last == null ? null : last.storedLoss(),
         keptDigest(row, head),
         modelDirectory(row, head),

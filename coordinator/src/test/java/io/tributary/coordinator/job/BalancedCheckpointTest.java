@@ -56,6 +56,9 @@ class BalancedCheckpointTest {
         0,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 

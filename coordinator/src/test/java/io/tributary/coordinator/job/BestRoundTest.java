@@ -40,6 +40,9 @@ class BestRoundTest {
         0,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 
@@ -93,17 +96,5 @@ class BestRoundTest {
     RoundRecord.HeldOut stored =
         new RoundRecord.HeldOut(1.5, 60, 40, "", round(1, 1, 1, 1, 97).heldOut().sites());
     assertThat(List.of(stored.loss(), stored.lossTotal())).containsExactly(25.0, 1000.0);
-  }
-
-  @Test
-  void theBestRoundIsNamedWithAChangeOfTheScoringSites() {
-    BestRound best = new BestRound(JOB, List.of(round(1, 2, 2, 2), round(2, 1, 1), round(3, 3, 3)));
-    String change = "different sites scored round 1 (3 of them) and round 2 (2)";
-    assertThat(best.remark(true)).contains(change);
-    assertThat(best.notesOn("model 2")).map(JobNote::text).last().asString().contains(change);
-    assertThat(new BestRound(JOB, List.of(round(1, 1), round(2, 2))).notesOn("model 1"))
-        .map(JobNote::text)
-        .containsExactly(
-            "The job kept its best checkpoint: round 1. Later rounds are not in the model.");
   }
 }

@@ -58,6 +58,9 @@ class DataCoverageTest {
               0,
               null,
               null,
+              null,
+              null,
+              null,
               null));
     }
   }

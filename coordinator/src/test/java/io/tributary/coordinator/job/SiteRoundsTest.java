@@ -14,7 +14,8 @@ class SiteRoundsTest {
             .map(name -> new RoundRecord.Site(name, state, null, 1, 0, 1L, null, null))
             .toList();
     return new RoundRecord(
-        "job", round, 1, "", "", "", List.of(), sites, "", "", null, 0, 0, 0, 0, null, null, null);
+        "job", round, 1, "", "", "", List.of(), sites, "", "", null, 0, 0, 0, 0, null, null, null,
+        null, null, null);
   }
 
   @Test

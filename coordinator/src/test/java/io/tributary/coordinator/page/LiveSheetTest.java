@@ -54,6 +54,9 @@ class LiveSheetTest {
         0,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 

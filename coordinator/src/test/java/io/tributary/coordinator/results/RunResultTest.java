@@ -60,6 +60,9 @@ class RunResultTest {
         0,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 

@@ -82,6 +82,9 @@ class HeldOutLossTest {
               0,
               null,
               null,
+              null,
+              null,
+              null,
               null));
     }
     assertThat(best.kept(true).orElseThrow().round()).isEqualTo(2);

@@ -31,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -86,7 +87,8 @@ class FileModelStoreStateTest {
     store
         .fold(
             base,
-            List.of(new FoldInput(UpdateSource.file(file), 7, Samples.manifest(update).digest())))
+            List.of(new FoldInput(UpdateSource.file(file), 7, Samples.manifest(update).digest())),
+            Optional.empty())
         .join();
     return store
         .publish(

@@ -93,7 +93,7 @@ class FileModelStoreTest {
       Samples.openAttempt(ledger, round, 1);
       Samples.close(ledger, round, 1);
     }
-    with.fold(base, inputs()).join();
+    with.fold(base, inputs(), Optional.empty()).join();
     return with.publish(draft(round, base)).join();
   }
 
@@ -132,7 +132,7 @@ class FileModelStoreTest {
   @Test
   void foldingChangesNothingBeforePublishing() throws IOException {
     ModelReference initial = store.initialise().join();
-    store.fold(initial, inputs()).join();
+    store.fold(initial, inputs(), Optional.empty()).join();
     assertThat(models.description().digest()).isEqualTo(initial.digest());
     assertThat(ledger.head(RUN_ID)).hasValue(row(0, initial.digest()));
     ModelReference next = round(store, 1, initial);
@@ -311,7 +311,7 @@ class FileModelStoreTest {
             CrashPoint.NONE,
             false);
     List<FoldInput> one = inputs();
-    assertThatThrownBy(() -> krum.fold(initial, one).join())
+    assertThatThrownBy(() -> krum.fold(initial, one, Optional.empty()).join())
         .hasRootCauseInstanceOf(AggregationRefusedException.class)
         .hasMessageContaining("the number of updates is 1 but the rule krum needs 5");
     assertThat(models.weights(models.description())).hasSize(Samples.values());
@@ -321,7 +321,7 @@ class FileModelStoreTest {
   void aFailedFoldLeavesTheHeadAlone() {
     ModelReference initial = store.initialise().join();
     FoldInput missing = new FoldInput(UpdateSource.file(directory.resolve("missing")), 1, UPDATE);
-    assertThatThrownBy(() -> store.fold(initial, List.of(missing)).join())
+    assertThatThrownBy(() -> store.fold(initial, List.of(missing), Optional.empty()).join())
         .hasRootCauseInstanceOf(java.nio.file.NoSuchFileException.class);
     assertThat(models.weights(models.description())).hasSize(Samples.values());
   }

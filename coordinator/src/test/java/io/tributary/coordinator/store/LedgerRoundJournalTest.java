@@ -39,6 +39,9 @@ class LedgerRoundJournalTest {
             0.5,
             null,
             null,
+            null,
+            null,
+            null,
             null);
     ledger.addRecord(RUN_ID, round, 1, Json.of(record));
     return record;

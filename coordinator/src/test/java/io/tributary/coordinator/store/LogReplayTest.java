@@ -118,7 +118,8 @@ class LogReplayTest {
               head,
               List.of(
                   input(uploads, folded, Samples.SOUTH, task),
-                  input(uploads, folded, Samples.NORTH, task)))
+                  input(uploads, folded, Samples.NORTH, task)),
+              Optional.empty())
           .join();
       head = models.publish(new ModelStore.Draft(round, 1, head, folded, new TreeMap<>())).join();
       uploads.roundEnded(round);

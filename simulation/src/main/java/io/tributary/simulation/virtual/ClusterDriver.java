@@ -21,6 +21,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.program.CountingProgram;
 import io.tributary.common.program.Payload;
+import io.tributary.common.program.Retreat;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Stage;
 import io.tributary.common.program.Trait;
@@ -120,14 +121,14 @@ final class ClusterDriver implements RemoteSum {
     boolean unusedChanged = works ? open.add(number) : open.remove(number);
   }
 
-  SharedMemory.Ticket train(TrainingTask task) {
+  SharedMemory.Ticket train(TrainingTask task, Retreat retreat) {
     ClusterNode.Report report =
         report(
             task.site(),
             ClusterNode.trainingRound(
                 job, task.round(), !Trait.ENCODES_RECORDS.holdsFor(task.job())),
             true,
-            task.weights());
+            ClusterNode.pack(task.weights(), retreat));
     return new SharedMemory.Ticket(
         ByteBuffer.allocate(TICKET_BYTES)
             .putInt(report.site())
@@ -245,7 +246,8 @@ final class ClusterDriver implements RemoteSum {
         ClusterNode.trainingRound(
             job, base.next().round(), base.next().stage().kind() == Stage.Kind.TRAINING);
     if (round != next || !train) { // the tickets are of a driver that was killed
-      begin(next, true, FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights()))));
+      float[] weights = FloatFile.values(ByteBuffer.wrap(Files.readAllBytes(base.weights())));
+      begin(next, true, ClusterNode.pack(weights, base.next().stage().retreat()));
     }
     FoldCounts counts =
         UpdateTiles.countsByNorms(

@@ -15,6 +15,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.program.Exchanges;
+import io.tributary.common.program.Retreat;
 import io.tributary.common.program.Trait;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Json;
@@ -113,6 +114,16 @@ public final class ClusterNode implements Cluster.Node {
     return recipe.array();
   }
 
+  /** The count of a job's retreats travels behind its weights. */
+  static float[] pack(float[] weights, Retreat retreat) {
+    if (retreat.count() == 0) {
+      return weights;
+    }
+    float[] packed = Arrays.copyOf(weights, weights.length + 1);
+    packed[weights.length] = retreat.count();
+    return packed;
+  }
+
   private static byte[] next(ByteBuffer recipe) {
     byte[] bytes = new byte[recipe.getInt()];
     recipe.get(bytes);
@@ -197,13 +208,16 @@ public final class ClusterNode implements Cluster.Node {
                 .toArray();
         report = new Report(site, System.nanoTime() - began, null, null, 0, null, null, bits);
       } else if (train) {
+        int count = job.modelConfig().layout().parameterCount();
+        int retreats = weights.length == count ? 0 : (int) weights[count];
         LocalUpdate update =
             trainer.train(
                 new TrainingTask(
-                    round < 0 ? Exchanges.without(job) : job,
+                    new Retreat(retreats, retreats)
+                        .slowed(round < 0 ? Exchanges.without(job) : job),
                     Math.abs(round),
                     names.get(site),
-                    weights),
+                    retreats == 0 ? weights : Arrays.copyOf(weights, count)),
                 control);
         long nanos = System.nanoTime() - began;
         float[] values = SharedMemory.prepare(job, update);

@@ -5,7 +5,10 @@ import io.tributary.certs.HostNames;
 import io.tributary.certs.Validity;
 import io.tributary.client.ports.ClientPorts;
 import io.tributary.client.train.LocalPlan;
+import io.tributary.common.algorithm.FoldCounts;
 import io.tributary.common.algorithm.FoldHook;
+import io.tributary.common.algorithm.FoldInput;
+import io.tributary.common.algorithm.ServerStep;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -300,7 +303,7 @@ public final class Simulation {
                       : Optional.empty(),
                   driver.filter(any -> !job.protectsRecords()).map(RemoteSum.class::cast),
                   testData(workers, custom),
-                  custom.map(FoldHook.class::cast)));
+                  foldHook(custom.map(FoldHook.class::cast))));
       fleet[0] =
           new VirtualFleet(
               options,
@@ -326,6 +329,28 @@ public final class Simulation {
                   .isPresent());
       return play(core, time, fleet[0], workers);
     }
+  }
+
+  /** Experiments, which bring their own sites or attackers, show what an attack does unopposed. */
+  private Optional<FoldHook> foldHook(Optional<FoldHook> custom) {
+    if (options.liars().sites() == 0 && !(options.data() instanceof SimulatedData.Given)) {
+      return custom;
+    }
+    return Optional.of(
+        new FoldHook() {
+          @Override
+          public FoldCounts around(Path base, List<FoldInput> updates, ServerStep step, Fold fold)
+              throws IOException {
+            return custom.isPresent()
+                ? custom.get().around(base, updates, step, fold)
+                : fold.write(Optional.empty(), step);
+          }
+
+          @Override
+          public boolean isExperiment() {
+            return true;
+          }
+        });
   }
 
   private Optional<TestData> testData(WorkerPool workers, Optional<CustomRounds> custom) {
@@ -444,7 +469,7 @@ public final class Simulation {
     double training = trainingNanos / NANOS;
     int workers = driver.isPresent() ? cluster.orElseThrow().slots() : options.workers();
     boolean completed = outcome == ShownState.COMPLETED;
-    RoundRecord last = best.kept(completed).orElse(null);
+    RoundRecord last = best.kept(best.hasChosen(outcome)).orElse(null);
     int committed = (int) lines.stream().filter(line -> line.outcome().equals("committed")).count();
     List<JobNote> notes = new ArrayList<>(best.notes(completed));
     notes.addAll(completed ? notes() : List.of());

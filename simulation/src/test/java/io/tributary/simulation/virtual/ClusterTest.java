@@ -152,6 +152,18 @@ class ClusterTest {
   }
 
   @Test
+  void aJobThatDivergesRecoversAsOnOneMachine() throws IOException {
+    String wild = "server: {learning-rate: 40}";
+
+    SimulationResult there = run(wild, "there", new Forgetful());
+
+    assertThat(there.modelDigest()).isEqualTo(run(wild, "here", null).modelDigest());
+    assertThat(CoordinatorHome.job(directory.resolve("there/coordinator"), there.job()).rounds())
+        .content()
+        .contains("takenBack");
+  }
+
+  @Test
   @Tag("slow")
   void aNewDriverFoldsTheTicketsOfTheLastButNeverOtherBits() throws IOException {
     Forgetful cluster = new Forgetful();

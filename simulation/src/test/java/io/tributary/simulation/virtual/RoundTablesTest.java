@@ -40,6 +40,9 @@ class RoundTablesTest {
         0.5,
         null,
         null,
+        null,
+        null,
+        null,
         null);
   }
 

@@ -185,7 +185,10 @@ record ModelCard(
 
   private String scores(TrainingJob.Evaluation scored) {
     boolean noisy = history.lastJob().map(TrainingJob::dpSgd).isPresent();
-    return "Tributary measured them before the export, on %s (%s %s).%s\n\n| metric | value |\n| --- | --- |\n"
+    return (scored.verdict() == null
+            ? ""
+            : "The job's verdict: " + scored.verdict().text() + ".\n\n")
+        + "Tributary measured them before the export, on %s (%s %s).%s\n\n| metric | value |\n| --- | --- |\n"
             .formatted(
                 data(scored),
                 scored.examples(),

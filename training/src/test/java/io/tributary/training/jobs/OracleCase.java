@@ -98,7 +98,7 @@ final class OracleCase {
             .at(
                 1,
                 new TrainingJob.Sites(1, 1, new TreeMap<>(Map.of("north", 1))),
-                new TrainingJob.Evaluation(1, 9, Map.of("loss", 1e-5), false));
+                new TrainingJob.Evaluation(1, 9, Map.of("loss", 1e-5), false, null));
     new HistoryFile(
             model.digest(),
             ModelHistory.of(new Origin(Origin.Kind.OUTSIDE, "owner/base", "0".repeat(40)))
