@@ -266,6 +266,7 @@ class JsonGrammarTest {
           {"minimum": 0.001, "maximum": 1} | 5E-3 | true
           {"type": "integer"} | 1234567890123456789012345678901234567890 | true
           {"type": "integer"} | 2e3 | true
+          {"type": "integer", "$schema": "http://json-schema.org/draft-04/schema#"} | 2.0 | false
           {"type": "number", "maximum": 120} | 365 | false
           {"const": "get"} | "g\\u0065t" | false
           {"type": "string"} | "g\\u0065t" | true

@@ -181,6 +181,15 @@ class SchemaLimitsTest {
   }
 
   @Test
+  void aUnionMayHaveManyClassesThatBeginAlike() {
+    String one =
+        "{'type': 'object', 'required': ['id', 'kind'], 'properties': {'id': {'type': 'integer'}, 'kind': {'const': 'k%d'}}}";
+    JsonSchema schema =
+        JsonSchema.parse(json("{'oneOf': [" + many(80, one::formatted) + "]}").toString());
+    assertThat(schema.accepts("{\"id\": 1, \"kind\": \"k79\"}")).isTrue();
+  }
+
+  @Test
   void anAnswerPastALimitIsCutOffAndNotSteered() {
     Grammar any = JsonSchema.parse("{}").before(Grammar.END);
     assertThat(List.of("[".repeat(70), "1".repeat(101), "1e999"))

@@ -16,9 +16,6 @@ import java.util.TreeSet;
 public final class JsonSchema {
   private static final int MAX_CHARACTERS = 250_000;
 
-  /** For one value. A list of strings or numbers is one choice. */
-  static final int MAX_CHOICES = 256;
-
   private static final JsonNode OBJECT = Keywords.term().put("type", "object");
   private static final JsonNode CLOSED =
       Keywords.term().put("type", "object").put(Keywords.CLOSED, true);

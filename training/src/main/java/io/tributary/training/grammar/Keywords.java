@@ -102,8 +102,12 @@ final class Keywords {
     return Json.MAPPER.createObjectNode();
   }
 
+  boolean isDraft4() {
+    return root.path("$schema").asText().contains("draft-04");
+  }
+
   private void findBases(JsonNode node, JsonNode base) {
-    JsonNode id = node.path(root.path("$schema").asText().contains("draft-04") ? "id" : "$id");
+    JsonNode id = node.path(isDraft4() ? "id" : "$id");
     JsonNode inner = id.isTextual() && !id.asText().startsWith("#") ? node : base;
     if (node.has("$ref")) {
       bases.put(node, inner);

@@ -75,17 +75,18 @@ record NumberGrammar(List<Numbers> choices, String text, ValueGrammar.Then then)
       return meets.test(new Range(BigDecimal.ZERO, false, FAR, false));
     }
     BigDecimal low = new BigDecimal(digits);
+    boolean isPlain = !digits.contains(".") && parts.group(2) == null;
+    if (set.whole() && (set.digitsOnly() ? !isPlain : low.scale() > MAX_ZEROS)) {
+      return false;
+    }
     if (parts.group(2) != null) {
       return exponents(parts)
           .anyMatch(exponent ->
               set.contains((negative ? low.negate() : low).scaleByPowerOfTen(exponent)));
     }
-    if (set.whole() && low.scale() > MAX_ZEROS) {
-      return false;
-    }
     BigDecimal high = low.add(low.ulp());
     boolean scientific = !set.whole() && low.precision() - low.scale() == 1 && low.signum() > 0;
-    int up = scientific || (low.signum() > 0 && !digits.contains(".")) ? MAX_EXPONENT : 0;
+    int up = scientific || (low.signum() > 0 && isPlain) ? MAX_EXPONENT : 0;
     return mayFitShifted(meets, low, high, 1, up)
         || (scientific && mayFitShifted(meets, low, high, -1, MAX_EXPONENT));
   }

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param step null for any
  * @param whole whether all are integers
+ * @param digitsOnly whether an integer has neither a point nor an exponent, as in draft 4
  */
 record Numbers(
     @Nullable NavigableSet<BigDecimal> list,
     Range range,
     @Nullable BigDecimal step,
     boolean whole,
+    boolean digitsOnly,
     NavigableSet<BigDecimal> excluded)
     implements Shape.Kind {
   /** No double has a larger exponent, and one would make every comparison slow. */
@@ -52,15 +54,20 @@ record Numbers(
     }
   }
 
-  static Numbers listed(Collection<BigDecimal> list) {
+  static Numbers listed(Collection<BigDecimal> list, boolean digitsOnly) {
     boolean whole = list.stream().allMatch(Numbers::isWhole);
     return new Numbers(
-        new TreeSet<>(list), Range.ALL, null, whole, Collections.emptyNavigableSet());
+        new TreeSet<>(list), Range.ALL, null, whole, digitsOnly, Collections.emptyNavigableSet());
   }
 
-  static Numbers of(Range range, @Nullable BigDecimal step) {
+  static Numbers of(Range range, @Nullable BigDecimal step, boolean digitsOnly) {
     return new Numbers(
-        null, range, step, step != null && isWhole(step), Collections.emptyNavigableSet());
+        null,
+        range,
+        step,
+        step != null && isWhole(step),
+        digitsOnly,
+        Collections.emptyNavigableSet());
   }
 
   private static boolean isWhole(BigDecimal number) {
@@ -75,6 +82,11 @@ record Numbers(
   }
 
   @Override
+  public int cost() {
+    return list != null ? 1 : step == null || step.equals(BigDecimal.ONE) ? 32 : 128;
+  }
+
+  @Override
   public boolean hasValues() {
     return meets(range);
   }
@@ -85,7 +97,7 @@ record Numbers(
     scalars.stream()
         .filter(BigDecimal.class::isInstance)
         .forEach(each -> all.add((BigDecimal) each));
-    return new Numbers(list, range, step, whole, all);
+    return new Numbers(list, range, step, whole, digitsOnly, all);
   }
 
   boolean contains(BigDecimal number) {

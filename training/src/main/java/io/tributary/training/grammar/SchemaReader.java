@@ -53,6 +53,7 @@ final class SchemaReader {
   private final Map<Object, Shape> shapes = new HashMap<>();
   private final Map<Object, List<Kind>> kinds = new HashMap<>();
   private final Map<Object, Strings> strings = new HashMap<>();
+  private final Map<Numbers, Numbers> ranges = new HashMap<>();
   private final Map<String, Optional<Automaton>> automata = new HashMap<>();
   private final List<Shape> made = new ArrayList<>();
   private final Queue<Runnable> toFill = new ArrayDeque<>();
@@ -153,8 +154,8 @@ final class SchemaReader {
       }
       all = withLists(others, texts, values);
     }
-    if (all.size() > JsonSchema.MAX_CHOICES) {
-      unsupported.add("more than " + JsonSchema.MAX_CHOICES + " choices for one value");
+    if (Shape.areTooMany(all)) {
+      unsupported.add("too many choices for one value");
       return kinds(List.of(), use);
     }
     return all;
@@ -162,7 +163,8 @@ final class SchemaReader {
 
   private List<Kind> withLists(List<Kind> others, List<String> texts, List<BigDecimal> values) {
     budget.spend(8L * (texts.size() + values.size()));
-    Stream<Kind> lists = Stream.of(Strings.listed(texts), Numbers.listed(values));
+    Stream<Kind> lists =
+        Stream.of(Strings.listed(texts), Numbers.listed(values, keywords.isDraft4()));
     return Stream.concat(others.stream(), lists.filter(Kind::hasValues)).toList();
   }
 
@@ -452,17 +454,12 @@ final class SchemaReader {
                     : new Range(Range.ALL.low(), false, bound, open));
       }
     }
-    Stream<BigDecimal> whole = allows(terms, "number") ? Stream.empty() : Stream.of(BigDecimal.ONE);
-    Stream<BigDecimal> steps =
-        Stream.concat(whole, all(terms, "multipleOf").map(JsonNode::decimalValue));
-    return Numbers.of(
-        range,
-        steps
-            .reduce((one, other) -> {
-              budget.spend((long) one.precision() * other.precision());
-              return Numbers.commonStep(one, other);
-            })
-            .orElse(null));
+    BigDecimal step = allows(terms, "number") ? null : BigDecimal.ONE;
+    for (BigDecimal other : all(terms, "multipleOf").map(JsonNode::decimalValue).toList()) {
+      step = step == null ? other : Numbers.commonStep(step, other);
+      budget.spend((long) step.precision() * step.precision());
+    }
+    return ranges.computeIfAbsent(Numbers.of(range, step, keywords.isDraft4()), same -> same);
   }
 
   private static Stream<JsonNode> all(List<JsonNode> terms, String keyword) {

@@ -10,11 +10,18 @@ import java.util.stream.IntStream;
 
 /** The values that a schema allows: those of any of its kinds. */
 final class Shape {
+  private static final int MAX_COST = 1_024;
+
   /** Set after the shape is made, because a schema may refer to itself. */
   List<Kind> kinds;
 
   Shape(Kind... kinds) {
     this.kinds = Arrays.asList(kinds);
+  }
+
+  /** Whether reading for all these at once would hold up the other answers. */
+  static boolean areTooMany(Collection<Kind> kinds) {
+    return kinds.stream().mapToLong(Kind::cost).sum() > MAX_COST;
   }
 
   boolean hasValues() {
@@ -24,6 +31,11 @@ final class Shape {
   /** Values of one JSON type. Kinds are compared by identity. */
   interface Kind {
     boolean hasValues();
+
+    /** About how long it takes to find the tokens that fit it, where a list of strings takes 1. */
+    default int cost() {
+      return 1;
+    }
 
     /** How many shapes it holds. */
     default int parts() {

@@ -82,6 +82,11 @@ record Strings(
   }
 
   @Override
+  public int cost() {
+    return list != null || (isFree() && max == Integer.MAX_VALUE) ? 1 : 32;
+  }
+
+  @Override
   public boolean hasValues() {
     return new Begun(this, 0, 0, "").mayFit();
   }

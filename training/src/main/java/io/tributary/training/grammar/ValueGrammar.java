@@ -27,9 +27,6 @@ final class ValueGrammar {
   /** Of the lists and objects in a value. */
   private static final int MAX_DEPTH = 64;
 
-  /** Bounds the work for a byte, where the choices of unions within unions add up. */
-  private static final int MAX_KINDS = 4 * JsonSchema.MAX_CHOICES;
-
   /** Stands for the value of a list or an object. */
   private static final Object NO_SCALAR = new Object();
 
@@ -79,7 +76,7 @@ final class ValueGrammar {
       int depth,
       BiFunction<List<T>, Object, Grammar> then) {
     Set<Kind> kinds = distinct(options.stream().map(Option::kind));
-    if (kinds.size() > MAX_KINDS) {
+    if (Shape.areTooMany(kinds)) { // the choices of unions within unions add up
       return Grammar.CUT_OFF;
     }
     return value(
