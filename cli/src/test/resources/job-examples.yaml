@@ -315,6 +315,9 @@ privacy.delta:
 privacy.epsilon:
   privacy: {protect: record, epsilon: 3, delta: 1.0e-5}
   local: {learning-rate: 0.01, steps: 40}
+privacy.fixed-split:
+  privacy: {masked: true, fixed-split: true}
+  round: {cohort: 3}
 privacy.least-cell:
   privacy: {masked: true, least-cell: 10}
   rounds: 1

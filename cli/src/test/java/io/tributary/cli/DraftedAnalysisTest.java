@@ -77,7 +77,7 @@ class DraftedAnalysisTest extends ExampleFederation {
     assertThat(found.findValuesAsText("median"))
         .isEqualTo(patients == REAL ? List.of("270.0", "430.0") : List.of("210.0", "340.0"));
     assertThat(found.at("/logRank/statistic").asDouble())
-        .isCloseTo(patients == REAL ? 10.31728167 : 10.54901730, within(1e-6));
+        .isEqualTo(patients == REAL ? 10.32 : 10.55);
   }
 
   @ParameterizedTest

@@ -50,7 +50,7 @@ class OrdinaryStudyTest extends ExampleFederation {
         "model: {from: tiny, context-length: 32, tuning: {kind: head-only}}, data: {classes: [x, y], held-out-share: 0.2}, seed: %d"),
     TABLE(
         "",
-        "model: {preset: logistic-regression}, data: {label: {name: label, classes: [x, y]}, features: [{name: id, range: [0, 5000]}, {name: dose, range: [0, %d]}]}");
+        "model: {preset: logistic-regression}, data: {label: {name: label, classes: [x, y]}, features: [{name: id, range: [0, 5000]}, {name: dose, range: [0, %d]}]}, seed: %1$d");
 
     private final String reading;
     private final String keys;

@@ -3,6 +3,7 @@ package io.tributary.cli.client;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.consent.PolicyChecks;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Requirement;
@@ -39,6 +40,9 @@ final class FileAtSite {
       return job;
     } else if (MaskedJobs.isPlain(job) && MaskedJobs.obstacle(file).isEmpty()) {
       job = MaskedJobs.of(file).job();
+    }
+    if (FixedSplit.suits(job)) {
+      job = FixedSplit.set(job, true);
     }
     return job.masksUpdates()
             && job.privacy().leastCell() == null

@@ -10,6 +10,7 @@ import io.tributary.client.data.tables.TableExamples;
 import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Trait;
@@ -79,9 +80,18 @@ public final class ExactRelease {
         throw new TaskRefusedException(examples.check().refusal());
       }
       int cell = smallestCell(job, policy);
+      boolean inTotals = job.masksUpdates() && Trait.EXACT_TABLE_MODEL.holdsFor(job);
       Supplier<Map<String, RowSet>> sets =
-          () -> new TableSketches(site.table()).of(examples, job.seed(), cell);
-      return Optional.of(ofSets(job, policy, () -> SETS.get(examples, cell, sets)));
+          () -> {
+            TableSketches sketches = new TableSketches(site.table());
+            Map<String, RowSet> all = sketches.of(examples, FixedSplit.seed(job), cell);
+            if (inTotals) {
+              all.putAll(sketches.trained(examples));
+            }
+            return all;
+          };
+      return Optional.of(
+          ofSets(job, policy, () -> SETS.get(examples, List.of(cell, inTotals), sets)));
     } else if (Trait.POOLED_CELLS.holdsFor(job) && Trait.EXACT_TABLE_MODEL.holdsFor(job)) {
       throw new TaskRefusedException(
           "this site's own trainer reads the table, so its cells cannot be counted for privacy.least-cell",

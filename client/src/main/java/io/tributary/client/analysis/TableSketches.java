@@ -69,12 +69,24 @@ final class TableSketches {
       Arrays.setAll(whole, row -> CounterRandom.deriveSeed(whole[row], keys[row]));
       ofColumns = CounterRandom.deriveSeed(ofColumns, CounterRandom.streamOf(name(column)));
     }
+    String terms = "%s%08x/00000000".formatted(UsedRows.IN, (int) ofColumns);
+    return byValue(rows, features, valuesOf, minPersons, whole, terms);
+  }
+
+  /** Tells the rows apart by their keys in {@code whole}, and ends each name with the terms. */
+  private Map<String, RowSet> byValue(
+      int[] rows,
+      List<Feature> features,
+      IntFunction<double[]> valuesOf,
+      int minPersons,
+      long[] whole,
+      String terms) {
     Map<String, RowSet> sets = new TreeMap<>();
     for (int f = 0; f < features.size() && sets.size() < MAX_VALUES; f++) {
       if (!features.get(f).categorical()) {
         continue;
       }
-      int column = column(names.get(f), f == 0);
+      int column = column(features.get(f).name(), f == 0);
       long ofColumn = CounterRandom.deriveSeed(0, keys(column));
       double[] values = valuesOf.apply(f);
       Map<Double, IntStream.Builder> rowsOf = new HashMap<>();
@@ -87,13 +99,12 @@ final class TableSketches {
             byPerson(rowsOf.getOrDefault((double) value, IntStream.builder()).build());
         if (persons.length >= minPersons) {
           sets.put(
-              "%s%s = %s%s%08x/00000000"
+              "%s%s = %s%s"
                   .formatted(
                       UsedRows.WITH,
                       Words.nameKey(table.names().get(column)),
                       Words.valueKey(words.get(value)),
-                      UsedRows.IN,
-                      (int) ofColumns),
+                      terms),
               set(persons, whole, ofColumn));
         }
       }
@@ -116,15 +127,14 @@ final class TableSketches {
       sets.put(name(column) + suffix, set(usable, keys));
       Arrays.setAll(whole, row -> CounterRandom.deriveSeed(whole[row], keys[row]));
     }
-    // Many changed rows may be few training rows. Another seed or column gives an unrelated split.
+    // Many changed rows may be few training rows, if the split is drawn alike.
     long split = CounterRandom.deriveSeed(seed, CounterRandom.streamOf(sets.keySet().toString()));
     int[] training =
         IntStream.range(0, examples.training().count()).map(examples::trainingRow).toArray();
     sets.put(
         UsedRows.TRAINING + " (split %08x)".formatted((int) split),
         set(byPerson(IntStream.of(training)), whole));
-    List<Feature> read = new ArrayList<>(examples.config().features());
-    read.add(0, examples.config().label().column());
+    List<Feature> read = labelFirst(examples);
     int[] all = examples.reading().usable();
     sets.putAll(
         byValue(
@@ -133,6 +143,30 @@ final class TableSketches {
             f -> examples.reading().column(all, Math.floorMod(f - 1, read.size())),
             minPersons));
     return sets;
+  }
+
+  /**
+   * Returns the training rows of each class and value. Jobs on the same table are compared by them,
+   * whatever their columns and seeds: another validation set moves only a few rows of a rare one.
+   */
+  Map<String, RowSet> trained(TableExamples examples) {
+    long[] whole = IntStream.range(0, table.rows()).mapToLong(table::hashOfRow).toArray();
+    int[] rows =
+        IntStream.range(0, examples.training().count()).map(examples::trainingRow).toArray();
+    List<Feature> read = labelFirst(examples);
+    return byValue(
+        rows,
+        read,
+        f -> examples.reading().column(rows, Math.floorMod(f - 1, read.size())),
+        0,
+        whole,
+        " among the trained ones%s%x".formatted(UsedRows.IN, LongStream.of(whole).sum()));
+  }
+
+  private static List<Feature> labelFirst(TableExamples examples) {
+    List<Feature> read = new ArrayList<>(examples.config().features());
+    read.add(0, examples.config().label().column());
+    return read;
   }
 
   /** A site may name its label's column apart from the others. */

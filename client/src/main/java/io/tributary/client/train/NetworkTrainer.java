@@ -4,6 +4,7 @@ import io.tributary.client.data.Records;
 import io.tributary.client.data.files.DataProblems;
 import io.tributary.client.data.tables.NumericTable;
 import io.tributary.common.config.ThreadsVariable;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.tensor.Layout;
@@ -211,7 +212,7 @@ public final class NetworkTrainer implements LocalTrainer {
               examples,
               table == null ? RecordPersons.NONE : table.persons(),
               job.data().heldOutShare(),
-              job.seed());
+              FixedSplit.seed(job));
       return work.on(examples, split);
     } catch (TrainingDivergedException e) {
       throw new TaskRefusedException("training diverged: " + e.getMessage(), e);

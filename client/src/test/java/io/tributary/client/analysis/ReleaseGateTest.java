@@ -115,6 +115,41 @@ final class ReleaseGateTest {
     assertThat(gate.warning(release(kind, 70))).isEmpty();
   }
 
+  /** Returns the release of a masked solve on 600 rows, of which 20 are of the class b. */
+  private ExactRelease solve(String privacy, int seed, String columns) throws IOException {
+    Path file =
+        Files.writeString(
+            home.resolve("rare.csv"),
+            IntStream.range(0, 600)
+                .mapToObj(i -> "%d,%d,%s\n".formatted(i % 7, i % 41, i % 30 == 0 ? "b" : "a"))
+                .collect(Collectors.joining("", "x,y,kind\n", "")));
+    JobSpec job =
+        JobSpec.fromYaml(
+            "{name: job, seed: %d, round: {cohort: 3}, privacy: {masked: true, least-cell: 10%s}, model: {preset: logistic-regression}, data: {features: [%s], label: {name: kind, classes: [a, b]}}}"
+                .formatted(
+                    seed, privacy, columns.replaceAll("\\w+", "{name: $0, range: [0, 50]}")));
+    SiteData data = SiteData.read(DataSource.of(file.toString()), null);
+    return ExactRelease.ofModel(job, POLICY, _ -> Optional.of(data)).orElseThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 'x, y'", "0, y", "2, x", "0, 'y, x'"})
+  void anotherValidationSetIsANearRepeat(int seed, String columns) throws IOException {
+    released("first.00000001", solve("", 0, "x, y"));
+    ReleaseGate gate = new ReleaseGate(home);
+    assertThat(gate.warning(solve("", 0, "x, y"))).isEmpty();
+    assertThat(gate.warning(solve("", seed, columns)).orElseThrow())
+        .contains("kind = b among the trained ones");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 'x, y'", "0, y", "2, x", "0, 'y, x'"})
+  void aFixedSplitTrainsOnTheSameRows(int seed, String columns) throws IOException {
+    released("first.00000001", solve(", fixed-split: true", 0, "x, y"));
+    assertThat(new ReleaseGate(home).warning(solve(", fixed-split: true", seed, columns)))
+        .isEmpty();
+  }
+
   @Test
   void aWithdrawalDuringAJobDoesNotLetTheNextOneThrough() throws IOException {
     released("first.00000001", release(Kind.NETWORK, 40));

@@ -29,6 +29,8 @@ import java.util.Objects;
  *     not
  * @param leastCell the fewest persons of a class, or in a cell of a solved table, counted over all
  *     sites; absent if they are not counted together
+ * @param fixedSplit whether neither the seed nor a table's columns change the validation sets, so
+ *     that the totals of two jobs are of the same records; absent if they do
  */
 public record PrivacyRules(
     Protect protect,
@@ -37,7 +39,8 @@ public record PrivacyRules(
     Boolean masked,
     List<String> members,
     Boolean sharedNoise,
-    Integer leastCell) {
+    Integer leastCell,
+    Boolean fixedSplit) {
   /** Of a committee, and of a masked sum. */
   public static final int FEWEST_MEMBERS = 3;
 
@@ -48,7 +51,7 @@ public record PrivacyRules(
 
   /** Without masks. */
   public PrivacyRules(Protect protect, Double epsilon, Double delta) {
-    this(protect, epsilon, delta, null, null, null, null);
+    this(protect, epsilon, delta, null, null, null, null, null);
   }
 
   /** What is protected. */
@@ -71,12 +74,15 @@ public record PrivacyRules(
       throw new IllegalArgumentException(
           "privacy.shared-noise needs privacy.protect: record and privacy.masked: true: add them, or leave it out");
     }
+    fixedSplit = Boolean.TRUE.equals(fixedSplit) ? fixedSplit : null;
     if (leastCell != null) {
       Checks.range("privacy.least-cell", leastCell, 2, 1_000_000);
-      if (masked == null || protect == Protect.RECORD) {
-        throw new IllegalArgumentException(
-            "privacy.least-cell needs privacy.masked: true, and no privacy.protect: change those, or leave it out");
-      }
+    }
+    if ((leastCell != null || fixedSplit != null)
+        && (masked == null || protect == Protect.RECORD)) {
+      throw new IllegalArgumentException(
+          "privacy.%s needs privacy.masked: true, and no privacy.protect: change those, or leave it out"
+              .formatted(leastCell != null ? "least-cell" : "fixed-split"));
     }
     if (masked == null) {
       Checks.absent("privacy.members", members, "privacy.masked true");
@@ -134,7 +140,10 @@ public record PrivacyRules(
   }
 
   void requireFitForLeastCell(Method method, int rounds) {
-    if (leastCell != null && method.isAnalysis()) {
+    if (fixedSplit != null && method.isAnalysis()) {
+      throw new IllegalArgumentException(
+          "privacy.fixed-split is not for an analysis: leave it out");
+    } else if (leastCell != null && method.isAnalysis()) {
       throw new IllegalArgumentException(
           "privacy.least-cell is for a model: an analysis has analysis.least-cell");
     } else if (method == Method.POOLED_TABLE && rounds != 1) {

@@ -3,6 +3,7 @@ package io.tributary.common.program;
 import io.tributary.common.analysis.SumFormat;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.head.HeadSums;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.masks.MaskedSum;
@@ -27,7 +28,10 @@ public record PooledTableProgram(JobSpec job) implements RoundProgram {
     try {
       return Optional.of(
           Kinds.with(
-              job, "privacy", new PrivacyRules(null, null, null, true, members, null, leastCell)));
+              job,
+              "privacy",
+              new PrivacyRules(
+                  null, null, null, true, members, null, leastCell, FixedSplit.holdsFor(job))));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
@@ -104,6 +105,9 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
     }
     Submission masked =
         MaskedJobs.isPlain(job) && MaskedJobs.obstacle(this).isEmpty() ? MaskedJobs.of(this) : this;
+    if (FixedSplit.holdsFor(found) && masked.job.masksUpdates() && !masked.job.protectsRecords()) {
+      masked = masked.with(FixedSplit.set(masked.job, true));
+    }
     Integer leastCell = found.privacy().leastCell();
     return leastCell != null
             && masked.job.masksUpdates()

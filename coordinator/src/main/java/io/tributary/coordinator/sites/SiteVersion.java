@@ -1,5 +1,6 @@
 package io.tributary.coordinator.sites;
 
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.wire.Caller;
@@ -34,6 +35,10 @@ public record SiteVersion(List<String> capabilities) {
                       && job.method() != Method.POOLED_TABLE,
               "its client applies privacy.least-cell only to a table's linear model: it must upgrade to "
                   + Caller.POOLED_JOBS),
+          new Need(
+              Caller.POOLED_JOBS,
+              FixedSplit::holdsFor,
+              "its client knows no privacy.fixed-split: it must upgrade to " + Caller.POOLED_JOBS),
           new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,

@@ -136,7 +136,7 @@ public final class MasksBenchmark {
         Kinds.with(
                 Kinds.with(plain, "name", "masked"),
                 "privacy",
-                new PrivacyRules(null, null, null, true, members, null, null))
+                new PrivacyRules(null, null, null, true, members, null, null, null))
             .with(1, WARM_ROUNDS + 2 * rounds + 1, plain.round());
     double siteSeconds = siteSeconds(masked);
     List<Line> lines = new ArrayList<>();

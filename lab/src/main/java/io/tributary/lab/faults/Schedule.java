@@ -231,7 +231,14 @@ public record Schedule(
                     job,
                     "privacy",
                     new PrivacyRules(
-                        null, null, null, true, random.nextInt(4) == 0 ? null : named, null, null))
+                        null,
+                        null,
+                        null,
+                        true,
+                        random.nextInt(4) == 0 ? null : named,
+                        null,
+                        null,
+                        null))
                 .with(
                     job.seed(),
                     rounds,

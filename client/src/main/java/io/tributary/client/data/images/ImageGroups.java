@@ -1,5 +1,6 @@
 package io.tributary.client.data.images;
 
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
 import io.tributary.training.examples.HeldOutSplit;
@@ -122,7 +123,7 @@ public final class ImageGroups {
             at -> halves(group(groups.get(at)[0])),
             RecordPersons.NONE,
             job.data().heldOutShare(),
-            job.seed());
+            FixedSplit.seed(job));
     BitSet held = new BitSet();
     IntStream.of(split.heldOut()).flatMap(at -> IntStream.of(groups.get(at))).forEach(held::set);
     return held;
@@ -135,7 +136,7 @@ public final class ImageGroups {
         .filter(group -> !held.get(group[0]))
         .sorted(
             Comparator.comparingLong(
-                group -> CounterRandom.deriveSeed(job.seed(), group(group[0]))))
+                group -> CounterRandom.deriveSeed(FixedSplit.seed(job), group(group[0]))))
         .skip(1)
         .takeWhile(group -> held.cardinality() < leastImages)
         .forEachOrdered(group -> IntStream.of(group).forEach(held::set));

@@ -8,6 +8,7 @@ import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableColumns;
 import io.tributary.client.data.tables.TableExamples;
 import io.tributary.client.data.tables.TableReading;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.TableConfig;
@@ -119,7 +120,14 @@ public final class SiteTable extends SiteData {
    * @param findings is told what is wrong, when the table is read anew
    */
   public synchronized TableExamples examples(JobSpec job, Consumer<DataProblem> findings) {
-    List<Object> key = List.of(job.name(), job.data(), job.model(), job.seed(), job.rounds());
+    List<Object> key =
+        List.of(
+            job.name(),
+            job.data(),
+            job.model(),
+            job.seed(),
+            job.rounds(),
+            FixedSplit.holdsFor(job));
     TableExamples known = examples.get(key);
     if (known == null) {
       if (examples.size() == MAX_KEPT_JOBS) {

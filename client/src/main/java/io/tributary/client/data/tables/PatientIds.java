@@ -1,6 +1,7 @@
 package io.tributary.client.data.tables;
 
 import io.tributary.client.data.cells.Words;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.random.CounterRandom;
 import java.util.Arrays;
@@ -125,7 +126,7 @@ public final class PatientIds {
             .boxed()
             .collect(
                 Collectors.groupingBy(
-                    row -> new CounterRandom(job.seed(), persons[row]).nextDouble()));
+                    row -> new CounterRandom(FixedSplit.seed(job), persons[row]).nextDouble()));
     BitSet held = new BitSet();
     int count = 0;
     for (var person : byDraw.entrySet().stream().sorted(Map.Entry.comparingByKey()).toList()) {

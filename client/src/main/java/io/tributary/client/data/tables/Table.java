@@ -143,6 +143,7 @@ public final class Table {
   private long rowsNotKept;
   private int personColumn = -1;
   private long[] personOfRow = {};
+  private int[] hashOfRow = {};
   private PatientIds patients = new PatientIds(List.of());
   private boolean exact; // then the remainder of each number follows the line
   private Table exactCopy; // guarded by this
@@ -515,6 +516,13 @@ public final class Table {
     row[cells.length] = (int) line;
     store.add(row);
     patients.add(cells);
+    if (rows == hashOfRow.length) {
+      hashOfRow = Arrays.copyOf(hashOfRow, rows + rows / 2 + 1);
+    }
+    for (int c = 0; c < cells.length; c++) {
+      long cell = cells[c].hashCode() * (2L * header.get(c).hashCode() + 1) * 0x9E3779B97F4A7C15L;
+      hashOfRow[rows] += Long.hashCode((cell ^ (cell >>> 29)) * 0xBF58476D1CE4E5B9L);
+    }
     if (personColumn >= 0) {
       if (rows == personOfRow.length) {
         personOfRow = Arrays.copyOf(personOfRow, rows + rows / 2 + 1);
@@ -680,6 +688,11 @@ public final class Table {
     return persons.repeat() && (personColumn >= 0 || repeatedId(row -> 0).isPresent())
         ? persons
         : RecordPersons.NONE;
+  }
+
+  /** Returns a hash of all cells of a row as they are written, in any order of the columns. */
+  public int hashOfRow(int row) {
+    return hashOfRow[row];
   }
 
   /** The file that a row stands in. */

@@ -1,6 +1,7 @@
 package io.tributary.client.data.tables;
 
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
@@ -25,7 +26,8 @@ import java.util.stream.IntStream;
  * <p>Whether a row is held out follows from its values and the job's seed, not from its place: it
  * stays on its side when rows are added or sorted, and when a simulation gives it to another site.
  * With {@code data.stratified} it follows from the other rows of its class too. A person with
- * several rows is held out as a whole.
+ * several rows is held out as a whole. With {@code privacy.fixed-split}, all cells of a row decide,
+ * and no seed.
  */
 public final class TableExamples {
   /** An update of fewer rows would say much of each, and teach nothing. */
@@ -60,8 +62,12 @@ public final class TableExamples {
         continue;
       }
       long hash = stated.image() == null ? 0 : Arrays.hashCode(table.picture(usable[i]).bytes());
-      for (float value : row) {
-        hash = Long.rotateLeft(hash ^ Float.floatToIntBits(value), 29) * 0x9E3779B97F4A7C15L;
+      if (FixedSplit.holdsFor(job)) {
+        hash = CounterRandom.deriveSeed(hash, table.hashOfRow(usable[i]));
+      } else {
+        for (float value : row) {
+          hash = Long.rotateLeft(hash ^ Float.floatToIntBits(value), 29) * 0x9E3779B97F4A7C15L;
+        }
       }
       // Equal rows are different persons: in a table of few categories each needs a draw of its
       // own.
@@ -71,7 +77,8 @@ public final class TableExamples {
               ? copies.merge(hash, 1, Integer::sum)
               : 1;
       double draw =
-          new CounterRandom(job.seed(), CounterRandom.deriveSeed(hash, copy)).nextDouble();
+          new CounterRandom(FixedSplit.seed(job), CounterRandom.deriveSeed(hash, copy))
+              .nextDouble();
       held.set(i, draw < job.data().heldOutShare());
       if (job.data().stratified() != null) {
         strata.computeIfAbsent(row[row.length - 1], label -> new TreeMap<>()).put(draw, i);

@@ -2,6 +2,7 @@ package io.tributary.client.train.data;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.site.SiteTexts;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.training.chat.ChatExamples;
 import io.tributary.training.engine.TokenBatch;
@@ -38,7 +39,7 @@ final class ConversationData extends TextData {
   ExampleSource drawSplit() {
     return conversations
         .examples(job)
-        .split(recordPersons(), job.data().heldOutShare(), job.seed());
+        .split(recordPersons(), job.data().heldOutShare(), FixedSplit.seed(job));
   }
 
   @Override
@@ -48,7 +49,7 @@ final class ConversationData extends TextData {
     TokenBatch one = TokenBatch.of(model, 1);
     RandomGenerator unused = new SplittableRandom(0);
     examples
-        .training(recordPersons(), job.data().heldOutShare(), job.seed())
+        .training(recordPersons(), job.data().heldOutShare(), FixedSplit.seed(job))
         .forEach(row ->
             examples.fill(
                 row, true, unused, one, () -> action.accept(one, persons.applyAsLong(row))));

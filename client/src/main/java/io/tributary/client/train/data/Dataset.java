@@ -10,6 +10,7 @@ import io.tributary.client.data.site.SiteData;
 import io.tributary.client.train.PrivateData;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
@@ -237,7 +238,9 @@ public abstract class Dataset {
   /** Returns the outputs of the job's classifier that some training record has. */
   public final BitSet trainingClasses() {
     return CLASSES.get(
-        data, List.of(job.model(), job.data(), job.seed()), () -> split().trainingClasses(job));
+        data,
+        List.of(job.model(), job.data(), job.seed(), FixedSplit.holdsFor(job)),
+        () -> split().trainingClasses(job));
   }
 
   /** Measures texts against the job, or refuses a job that cannot read them. */

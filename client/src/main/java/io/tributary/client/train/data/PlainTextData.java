@@ -15,6 +15,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.DataRules;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.TextModelConfig;
@@ -129,7 +130,7 @@ final class PlainTextData extends TextData {
     DataRules rules = job.data();
     int length = TextWindows.planned(model);
     double heldOut = rules.heldOutShare();
-    long seed = job.seed();
+    long seed = FixedSplit.seed(job);
     return switch (job.objective()) {
       case LANGUAGE_MODEL -> unseen(new NextTokenExamples(tokens, length, heldOut, seed));
       case MASKED_LANGUAGE_MODEL ->
@@ -168,7 +169,7 @@ final class PlainTextData extends TextData {
     IntFunction<IntStream> content =
         i -> LongStream.range(texts.get(i).start(), texts.get(i).end()).mapToInt(tokens::token);
     windows.holdOut(
-        new HeldOutSplit(count(), content, persons, job.data().heldOutShare(), job.seed())
+        new HeldOutSplit(count(), content, persons, job.data().heldOutShare(), FixedSplit.seed(job))
             .heldOut(),
         starts);
     return windows;
@@ -231,7 +232,7 @@ final class PlainTextData extends TextData {
         recordPersons()
             .select(IntStream.range(0, count()).filter(i -> all.get(i).start() < all.get(i).end())),
         job.data().heldOutShare(),
-        job.seed());
+        FixedSplit.seed(job));
   }
 
   @Override

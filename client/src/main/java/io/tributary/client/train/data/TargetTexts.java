@@ -4,6 +4,7 @@ import io.tributary.client.data.AnnotatedText;
 import io.tributary.client.data.texts.TextDataset;
 import io.tributary.client.data.texts.TextStore;
 import io.tributary.common.config.Checks;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.Architecture;
 import io.tributary.common.model.BaseFiles;
@@ -186,7 +187,7 @@ public final class TargetTexts implements RecordExamples {
             i -> text(all[i]).tokens(),
             persons.select(IntStream.of(all)),
             job.data().heldOutShare(),
-            job.seed());
+            FixedSplit.seed(job));
     return new ExampleSource.Of(
         job.model().textConfig().contextLength(),
         windows(all, split.training(), true),

@@ -12,6 +12,7 @@ import io.tributary.client.data.texts.TextDatasets;
 import io.tributary.client.data.texts.TextStore;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.TextModelConfig;
@@ -59,7 +60,7 @@ abstract class TextData extends SequenceData {
         job.model(),
         job.data(),
         job.objective(),
-        job.seed(),
+        FixedSplit.seed(job),
         job.model().base() == null || BaseFiles.find(job.model().base()).isPresent());
   }
 
