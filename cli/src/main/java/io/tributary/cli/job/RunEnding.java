@@ -2,6 +2,7 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.job.ValidationJob;
@@ -65,6 +66,9 @@ public final class RunEnding {
                   .map(before -> loss(before) + " before, " + loss(after) + " after")
                   .orElse(loss(after)));
     }
+    run.conclusion()
+        .filter(end -> end.verdict() == Verdict.UNCLEAR && !Measure.isNoisy(job))
+        .ifPresent(end -> result("verdict: " + end.verdict().text()));
     if (after.scores() != null) {
       verdict(data, job, after.scores()).forEach(this::result);
     }

@@ -1,7 +1,6 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.job.Scores;
@@ -315,9 +314,6 @@ public final class BestRound {
           notes.addAll(shares.notes());
           adviceOn(shares).map(JobNote::result).ifPresent(notes::add);
         });
-    if (conclusion().filter(end -> end.verdict() == Verdict.UNCLEAR).isPresent()) {
-      notes.add(JobNote.result("The job's verdict: " + Verdict.UNCLEAR.text() + "."));
-    }
     if (best.round() != latest.round() && !replacesLast()) {
       notes.add(JobNote.result(earlierBest()));
     }
