@@ -3,6 +3,7 @@ package io.tributary.common.stated;
 import io.tributary.common.algorithm.AggregationRules;
 import io.tributary.common.algorithm.UpdateRules;
 import io.tributary.common.config.Kinds;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -89,7 +90,7 @@ public final class MaskedJobs {
     return Kinds.with(masked, "privacy", Kinds.with(masked.privacy(), "least-cell", null));
   }
 
-  /** Returns a job, and each job to which a plan could have added its masks or its least cell. */
+  /** Returns a job, and each job to which a plan could have added keys of {@code privacy}. */
   static Stream<JobSpec> origins(JobSpec offered) {
     if (!offered.masksUpdates() || offered.protectsRecords()) {
       return Stream.of(offered);
@@ -109,7 +110,11 @@ public final class MaskedJobs {
                         && job.aggregation().equals(AggregationRules.UNBOUNDED),
                     () -> job.withAggregation(AggregationRules.DEFAULT)))
             .flatMap(MaskedJobs::withEachQuorum);
-    return Stream.concat(Stream.of(offered, unpooled(offered)), plain).distinct();
+    return Stream.concat(
+            Stream.of(offered, unpooled(offered))
+                .flatMap(job -> Stream.of(job, FixedSplit.set(job, false))),
+            plain)
+        .distinct();
   }
 
   private static Stream<JobSpec> withEachQuorum(JobSpec job) {

@@ -2,6 +2,7 @@ package io.tributary.coordinator.planning;
 
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.PlanNote;
+import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
@@ -154,7 +155,8 @@ public final class Planner {
   }
 
   /** A site that requires masks shows none of its own cells, so the totals get the least cell. */
-  private Submission withPooledCells(Submission masked) {
+  private Submission withPooledCells(Submission form) {
+    Submission masked = withFixedSplit(form);
     JobSpec job = masked.job();
     if (job.privacy().leastCell() != null
         || job.method().isAnalysis()
@@ -166,6 +168,19 @@ public final class Planner {
         answers.saying(answer -> answer.leastCell() > 0).size() >= facts.sites().size();
     int leastCell = Math.max(SmallSites.leastCell(answers), allTell ? 0 : USUAL_LEAST_CELL);
     return masked.with(MaskedJobs.pooling(job, leastCell));
+  }
+
+  /** A site of an earlier release keeps its place in the job. */
+  private Submission withFixedSplit(Submission masked) {
+    if (!FixedSplit.suits(masked.job())) {
+      return masked;
+    }
+    JobSpec fixed = FixedSplit.set(masked.job(), true);
+    boolean allKnowIt =
+        facts.sites().stream()
+            .flatMap(site -> site.version().stream())
+            .allMatch(version -> version.objection(fixed).equals(version.objection(masked.job())));
+    return allKnowIt ? masked.with(fixed) : masked;
   }
 
   /**
