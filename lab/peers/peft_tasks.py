@@ -113,7 +113,10 @@ class Chat(Task):
     def last_answer(self, record: str) -> Example:
         *before, answer = self.messages(record)
         prompt = self.tokenizer.apply_chat_template(before, add_generation_prompt=True, return_dict=False)
-        reply = self.tokenizer.encode(answer["content"], add_special_tokens=False) + [self.tokenizer.eos_token_id]
+        # The plain format's prompt ends with "Assistant:", and the space is part of the answer's first token.
+        asked = self.tokenizer.apply_chat_template(before, add_generation_prompt=True, tokenize=False)
+        space = " " * self.tokenizer.apply_chat_template([*before, answer], tokenize=False).startswith(f"{asked} {answer['content']}")
+        reply = self.tokenizer.encode(space + answer["content"], add_special_tokens=False) + [self.tokenizer.eos_token_id]
         return {"inputs": prompt + reply[:-1], "targets": [IGNORED] * (len(prompt) - 1) + reply}
 
     def scores(self, model: Model, records: Sequence[str]) -> Scores:

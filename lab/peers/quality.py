@@ -21,16 +21,19 @@ from typing import Any
 
 import quality_pooled
 import quality_tfidf
-from peft_model import Head, torch, transformers
-from peft_tasks import Classification, Scores, Texts
+from peft_model import Head, Model, torch, transformers
+from peft_tasks import Chat, Classification, Scores, Texts
 from quality_answers import Documents
-from quality_chat import FreeText
+from quality_chat import ToolCalls
 from quality_suite import SUITE, Study
 
 Json = dict[str, Any]
 
 COLUMNS = {
+    "untrained": "untrained base",
     "federated": "federated",
+    "rates": "at a third of the rate; at three times",
+    "needless": "needless calls",
     "recall": "texts with a rare passage repeated",
     "tfidf": "pooled TF-IDF",
     "logistic": "pooled logistic head",
@@ -43,6 +46,9 @@ COLUMNS = {
 }
 PRIVATE_COLUMNS = ["federated", "shared", "opacus"]
 PLAIN_COLUMNS = [column for column in COLUMNS if column not in PRIVATE_COLUMNS[1:]]
+SHORT_COLUMNS = ["untrained", "federated", "rates"]
+SHORT_JOB = {"rounds": 10, "schedule": {"name": "balanced", "passes": 1, "min-steps": 20}}
+PEFT_FACTORS = (0.5, 1.5, 4.5)  # of our rate: PEFT's adapters start smaller, and need about 1.7 times as much
 
 
 def overlaid(job: Json, keys: Json) -> Json:
@@ -59,13 +65,19 @@ def remove_data_and_models(folder: Path) -> None:
 class Row:
     """One task of the suite. Each run has a folder with its job, its log and its result."""
 
-    def __init__(self, name: str, epsilon: float, options: argparse.Namespace) -> None:
-        """An epsilon of 0 stands for no privacy."""
+    def __init__(self, name: str, epsilon: float, options: argparse.Namespace, base: str | None = None, *, short: bool = False) -> None:
+        """An epsilon of 0 stands for no privacy. Without a base, the task takes its own."""
         self.name, self.epsilon, self.options = f"{name}-epsilon-{epsilon:g}" if epsilon else name, epsilon, options
+        self.short = short
         privacy = {"protect": "record", "epsilon": epsilon, "delta": quality_pooled.DELTA}
         self.keys: Json = overlaid({"privacy": privacy}, options.job) if epsilon else options.job
         self.study: Study = SUITE[name](options.data.resolve())
         self.task = self.study.task
+        if short:
+            self.name, self.keys = f"{self.name}-short", overlaid(SHORT_JOB, self.keys)
+        if base:
+            self.name += "-on-" + re.sub(r"[^\w.]+", "-", base).strip("-")
+            self.task.base = str(Path(base).resolve()) if Path(base).is_dir() else base
         self.failed = False
         settings = json.dumps([str(options.tributary.resolve()), options.job], sort_keys=True)
         self.ours = f"{options.label}-{hashlib.sha256(settings.encode()).hexdigest()[:8]}"
@@ -86,6 +98,8 @@ class Row:
             for site in names:
                 self.task.write(folder / directory / (site + self.task.suffix), self.study.sites[site])
         self.tributary(folder, "job new --from all --out job.yaml" + (f" --model {self.task.base}" if self.task.base else ""))
+        if isinstance(self.task, Chat) and not transformers.AutoTokenizer.from_pretrained(self.task.base).chat_template:
+            keys = overlaid({"model": {"chat-format": "plain"}}, keys)  # that is the default, but only a stated one is exported
         if keys:
             draft = importlib.import_module("yaml").safe_load((folder / "job.yaml").read_text("utf-8"))
             (folder / "job.yaml").write_text(json.dumps(overlaid(draft, keys)))
@@ -99,13 +113,70 @@ class Row:
         if isinstance(self.task, Documents):
             return {"seconds": seconds, **{name: self.predicted(self.task, name, folder) for name in self.study.scored}}
         self.tributary(folder, "model export --model run --format safetensors --out merged")
-        model = self.task.model(str(folder / "merged"), lora=False)
-        result: Json = {"seconds": seconds, **{name: self.task.scores(model, records) for name, records in self.study.scored.items()}}
-        if read := re.search(r"The job reads ([\d,]+) examples", (folder / "log").read_text("utf-8")):
-            result["examples"] = int(read[1].replace(",", ""))
-        if isinstance(self.task, FreeText):
-            result["recall"] = {site: self.recalled(site, folder) for site in sites}
+        if isinstance(self.task, Chat):  # the export has the job's chat format, also where the base has none
+            self.task.tokenizer = transformers.AutoTokenizer.from_pretrained(folder / "merged")
+        rounds = map(json.loads, (folder / "run" / "rounds.jsonl").read_text("utf-8").splitlines())
+        result = {"seconds": seconds, "diverged": any(each.get("takenBack") for each in rounds)}
+        if isinstance(self.task, ToolCalls):
+            return result | self.called(self.task, "run", folder)
+        return result | self.scored(self.task.model(str(folder / "merged"), lora=False))
+
+    def scored(self, model: Model) -> Json:
+        return {name: self.task.scores(model, records) for name, records in self.study.scored.items()}
+
+    def called(self, task: ToolCalls, model: str, folder: Path) -> Json:
+        """All parts are asked at once, so that the model is loaded once."""
+        task.write(folder / "questions.jsonl", [task.question(record) for records in self.study.scored.values() for record in records])
+        self.tributary(folder, f"predict --model {model} --data questions.jsonl --out answers.jsonl")
+        answers = iter(task.read(folder / "answers.jsonl"))
+        return {name: task.scores_of_answers([next(answers) for _ in records], records) for name, records in self.study.scored.items()}
+
+    def drafted(self, seed: int, folder: Path) -> Json:
+        """The job of all sites. A language model's result also has what the other columns go by."""
+        result = self.trained(list(self.study.sites), self.keys, seed, folder)
+        if isinstance(self.task, Chat) and not self.epsilon:
+            job = json.loads((folder / "run" / "simulation.json").read_text("utf-8"))["job"]
+            result["rates"] = {key: job["local"][key] for key in ("learning-rate", "final-learning-rate")}
+            result["balanced"] = "schedule" in job
+            if read := re.search(r"The job reads ([\d,]+) examples", (folder / "log").read_text("utf-8")):
+                result["examples"] = int(read[1].replace(",", ""))
+            if not self.short:
+                result["recall"] = {site: self.recalled(site, folder) for site in self.study.sites}
+            self.task.tokenizer.save_pretrained(folder.parent / "tokenizer")
         return result
+
+    def at_rate(self, factor: float) -> str:
+        runs = self.federated()
+        if not runs:
+            return "not measured"
+        keys: Json = {"local": {key: rate * factor for key, rate in runs[0]["rates"].items()}}
+        if runs[0]["balanced"]:
+            keys["schedule"] = {"name": "balanced"}
+        return self.scores(f"{self.ours}/rate-times-{factor:.2g}", partial(self.trained, list(self.study.sites), overlaid(self.keys, keys)))
+
+    def pooled_language_model(self, examples: int, rate: float, seed: int, folder: Path) -> Json:
+        """It learns in the same chat format as ours, and is scored in the same way."""
+        self.task.tokenizer = transformers.AutoTokenizer.from_pretrained(self.options.work / self.name / self.ours / "federated" / "tokenizer")
+        model = quality_pooled.language_model(self.study, seed, examples, rate)
+        if not isinstance(self.task, ToolCalls):
+            return self.scored(model)
+        model.network.merge_and_unload().save_pretrained(folder / "merged")
+        self.task.tokenizer.save_pretrained(folder / "merged")
+        return self.called(self.task, "merged", folder)
+
+    def best_pooled_language_model(self) -> str:
+        """The validation records choose among three rates."""
+        ours = self.federated()
+        if not ours:
+            return "not measured"
+        examples = round(statistics.mean(run["examples"] for run in ours))
+        rates = [factor * ours[0]["rates"]["learning-rate"] for factor in PEFT_FACTORS]
+        runs = {rate: (f"{self.ours}/peft-at-{rate:.2g}", partial(self.pooled_language_model, examples, rate)) for rate in rates}
+        found = {rate: [each["validation"] for each in self.results(*run)] for rate, run in runs.items()}
+        if not all(found.values()):
+            return "not measured"
+        best = max(rates, key=lambda rate: statistics.mean(each["score"] for each in found[rate]))
+        return f"{self.scores(*runs[best])} at {best:.2g}, the best of {', '.join(f'{rate:.2g}' for rate in rates)}"
 
     def recalled(self, site: str, folder: Path) -> Json:
         """What `privacy recall` finds in a site's texts, beside the validation records of its kind."""
@@ -115,7 +186,7 @@ class Row:
         return {part: json.loads(report)[part] for part in ("training", "unseen")}
 
     def federated(self) -> list[Json]:
-        return self.results(f"{self.ours}/federated", partial(self.trained, list(self.study.sites), self.keys))
+        return self.results(f"{self.ours}/federated", self.drafted)
 
     def recall(self) -> str:
         runs = [run["recall"] for run in self.federated()]
@@ -167,8 +238,11 @@ class Row:
         return f"{statistics.mean(values):.{digits}f}{spread}{count}"
 
     def scores(self, run: str, measure: Callable[[int, Path], Json]) -> str:
-        found = [each["validation" if self.options.validation else "test"] for each in self.results(run, measure)]
+        results = self.results(run, measure)
+        found = [each["validation" if self.options.validation else "test"] for each in results]
         score = self.mean([each["score"] for each in found])
+        if any(each.get("diverged") for each in results):
+            score += " (after the job lowered its rate)"
         if found and "sites" in found[0]:
             return f"{score}, worst site {self.mean([min(each['sites'].values()) for each in found])}"
         if found and self.options.validation and self.task.head is not Head.CAUSAL_LM and not isinstance(self.task, Documents):
@@ -177,8 +251,17 @@ class Row:
 
     def cell(self, column: str) -> str:
         sites = list(self.study.sites)
+        writes = isinstance(self.task, Chat)
+        if self.short and column not in SHORT_COLUMNS:
+            return ""
         if column == "federated":
-            return self.scores(f"{self.ours}/federated", partial(self.trained, sites, self.keys))
+            return self.scores(f"{self.ours}/federated", self.drafted)
+        if column == "untrained":
+            return self.scores(f"{self.ours}/untrained", partial(self.trained, sites, overlaid(self.options.job, {"rounds": 0}))) if writes else ""
+        if column == "rates":
+            return f"{self.at_rate(1 / 3)}; {self.at_rate(3)}" if writes else ""
+        if column == "needless":
+            return self.mean([1 - run["no-call"]["score"] for run in self.federated()]) if "no-call" in self.study.scored else ""
         if column == "shared" and self.task.head is not Head.CAUSAL_LM:
             shared = {"privacy": {"masked": True, "shared-noise": True}, "round": {"cohort": len(sites), "quorum": len(sites)}}
             return self.scores(f"{self.ours}/shared", partial(self.trained, sites, overlaid(self.keys, shared)))
@@ -191,10 +274,9 @@ class Row:
             suits = isinstance(self.task, (Texts, Documents)) and self.task.head is Head.SEQ_CLS
             return self.scores(column, lambda seed, _: quality_tfidf.scores(self.study, seed)) if suits else ""
         if column == "recall":
-            return self.recall() if isinstance(self.task, FreeText) else ""
-        if column == "peft" and self.task.head is Head.CAUSAL_LM:
-            examples = round(statistics.mean([run["examples"] for run in self.federated()] or [0]))
-            return self.scores(f"{self.ours}/peft", lambda seed, _: quality_pooled.lora(self.study, seed, examples)) if examples else "not measured"
+            return self.recall() if writes else ""
+        if column == "peft" and writes:
+            return self.best_pooled_language_model()
         if column == "peft" and not isinstance(self.task, Documents):
             return self.scores(column, lambda seed, _: quality_pooled.lora(self.study, seed))
         if not isinstance(self.task, Classification):
@@ -212,6 +294,8 @@ def main() -> None:
     parser.add_argument("--data", type=Path, required=True, help="the directory of the data sets")
     parser.add_argument("--work", type=Path, required=True, help="where results are kept")
     parser.add_argument("--tasks", nargs="+", choices=SUITE, default=list(SUITE))
+    parser.add_argument("--bases", nargs="+", default=[None], help="run each task on each of these models in place of its own")
+    parser.add_argument("--short-bases", nargs="+", default=[], help="also run a short job of `commands` on each of these language models")
     parser.add_argument("--columns", nargs="+", choices=COLUMNS)
     parser.add_argument("--epsilons", type=float, nargs="+", default=[], help="measure private jobs, such as at 8 3 1")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2, 3])
@@ -227,10 +311,13 @@ def main() -> None:
     options.columns = options.columns or known
     if not set(options.columns) <= set(known) or any(epsilon <= 0 for epsilon in options.epsilons):
         parser.error(f"--epsilons must be above 0, and --columns must here be among: {' '.join(known)}")
+    if options.epsilons and options.short_bases:
+        parser.error("--short-bases is for jobs without privacy: leave it or --epsilons out")
     torch.set_num_threads(options.cores)
     transformers.logging.set_verbosity_error()
     transformers.logging.disable_progress_bar()
-    rows = [Row(name, epsilon, options) for name in options.tasks for epsilon in options.epsilons or [0]]
+    rows = [Row(name, epsilon, options, base) for name in options.tasks for base in options.bases for epsilon in options.epsilons or [0]]
+    rows += [Row("commands", 0, options, base, short=True) for base in options.short_bases]
     table = [
         ["task", "validation score" if options.validation else "test score", *(COLUMNS[each] for each in options.columns)],
         ["---", "---", *["---:"] * len(options.columns)],

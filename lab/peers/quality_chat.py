@@ -1,14 +1,15 @@
 """Tasks of a language model beyond short exact answers: free text, and dialogues that call tools."""
 
 import json
+import math
 import re
 import statistics
 from collections.abc import Sequence
-from pathlib import Path
+from functools import partial
 from typing import Any
 
 from peft_model import IGNORED, Example, Model
-from peft_tasks import Chat, ExactAnswers, Scores
+from peft_tasks import Chat, Scores
 
 MAX_ANSWER_TOKENS = 200
 
@@ -43,38 +44,50 @@ class FreeText(Chat):
         }
 
 
-def as_text(message: dict[str, Any], tools: list[dict[str, Any]]) -> dict[str, str]:
-    """The system message lists the tools, a call is JSON, and its result is the user's next message."""
-    content = message["content"]
-    if message["role"] == "system":
-        content += "\nTools: " + json.dumps([tool["function"] for tool in tools], separators=(",", ":"))
-    elif message.get("tool_calls"):
-        calls = [call["function"] for call in message["tool_calls"]]
-        content = "\n".join(json.dumps({"name": call["name"], "arguments": json.loads(call["arguments"])}) for call in calls)
-    return {"role": "user" if message["role"] == "tool" else message["role"], "content": content}
+def calls(listed: Sequence[dict[str, Any]]) -> list[str]:
+    """The order of the calls and of their arguments does not count."""
+    return sorted(json.dumps([call["name"], call["arguments"]], sort_keys=True) for call in listed)
 
 
-class ToolCalls(ExactAnswers):
-    """Dialogues in OpenAI's format, written as text. Every answer is learned, and a scored dialogue ends with a call."""
+class ToolCalls(Chat):
+    """Dialogues in OpenAI's format. Each family writes calls in its own way, so `tributary predict` generates and parses them."""
 
     score_name = "right calls"
 
-    def read(self, file: Path) -> list[str]:
-        rows = list(map(json.loads, super().read(file)))
-        for row in rows:
-            tools = row.pop("tools")
-            row["messages"] = [as_text(message, tools) for message in row["messages"]]
-        return list(map(json.dumps, rows))
-
-    def messages(self, record: str) -> list[dict[str, str]]:
-        return list(json.loads(record)["messages"])
+    def messages(self, record: str) -> list[dict[str, Any]]:
+        """As chat templates take them: arguments are an object, and every message has a text."""
+        messages: list[dict[str, Any]] = json.loads(record)["messages"]
+        for message in messages:
+            message["content"] = message.get("content") or ""
+            for call in message.get("tool_calls", []):
+                call["function"]["arguments"] = json.loads(call["function"]["arguments"])
+        return messages
 
     def example(self, record: str) -> Example:
+        """Every answer is learned."""
         messages = self.messages(record)
-        inputs: list[int] = []
-        targets: list[int] = []
-        for end, message in enumerate(messages, 1):
+        written = partial(self.tokenizer.apply_chat_template, tools=json.loads(record)["tools"], tokenize=False)
+        whole = written(messages)
+        answers = []
+        for at, message in enumerate(messages):
             if message["role"] == "assistant":
-                turn = self.last_answer(json.dumps({"messages": messages[:end]}))
-                inputs, targets = turn["inputs"], targets + turn["targets"][len(targets) :]
-        return {"inputs": inputs, "targets": targets}
+                prompt, answered = written(messages[:at], add_generation_prompt=True), written(messages[: at + 1]).rstrip()
+                if not (whole.startswith(prompt) and whole.startswith(answered)):
+                    raise SystemExit(f"the chat template of {self.base} rewrites earlier turns, so PEFT cannot learn whole dialogues")
+                answers.append(range(len(prompt), len(answered)))
+        encoded = self.tokenizer(whole, add_special_tokens=False, return_offsets_mapping=True)
+        targets = [token if any(end - 1 in each for each in answers) else IGNORED for token, (_, end) in zip(encoded.input_ids, encoded.offset_mapping, strict=True)]
+        return {"inputs": encoded.input_ids[:-1], "targets": targets[1:]}
+
+    def question(self, record: str) -> str:
+        row = json.loads(record)
+        return json.dumps({"messages": row["messages"][:-1], "tools": row["tools"]})
+
+    def scores_of_answers(self, answers: Sequence[str], records: Sequence[str]) -> Scores:
+        """Where the expected answer is a text, any answer without a call is right."""
+        by_site: dict[str, list[bool]] = {}
+        for answer, record in zip(answers, records, strict=True):
+            expected = [call["function"] for call in self.messages(record)[-1].get("tool_calls", [])]
+            by_site.setdefault(json.loads(record)["site"], []).append(calls(json.loads(answer)["tool_calls"]) == calls(expected))
+        shares = {site: sum(own) / len(own) for site, own in by_site.items()}
+        return {"score": sum(map(sum, by_site.values())) / len(records), "loss": math.nan, "sites": shares}

@@ -4,12 +4,12 @@ import importlib
 import itertools
 import math
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from peft_model import Head, batches, torch
-from peft_tasks import Classification, ExactAnswers, Scores
+from peft_model import Example, Model, batches, torch
+from peft_tasks import Classification, Scores
 from quality_suite import Study, split_off
 
 RIDGES = (0.1, 0.3, 1, 3, 10, 30, 100, 300, 1000, 3000)
@@ -104,27 +104,37 @@ def private_head(study: Study, epsilon: float, seed: int, work: Path) -> dict[st
     return {name: scores(best, records) for name, records in study.scored.items()}
 
 
-def lora(study: Study, seed: int, examples: int = 0) -> dict[str, Scores]:
-    """The rate falls linearly, as with transformers' Trainer.
+def lora_steps(model: Model, examples: Sequence[Example], size: int, rate: float, steps: int, seed: int) -> Iterator[int]:
+    """Takes the steps, and yields how many are done. The rate falls linearly, as with transformers' Trainer."""
+    optimizer = model.optimizer(rate)
+    schedule = torch.optim.lr_scheduler.LinearLR(optimizer, 1.0, 0.0, steps)
+    for done, batch in enumerate(itertools.islice(batches(examples, size, random.Random(seed)), steps), 1):
+        model.step(batch, optimizer)
+        schedule.step()
+        yield done
 
-    A language model reads so many examples, and keeps its last weights. Another model keeps its best epoch, and the loss breaks ties.
-    """
-    task = study.task
-    writes = task.head is Head.CAUSAL_LM
-    epochs, size, rate = (1, 4, 0.002 if isinstance(task, ExactAnswers) else 0.001) if writes else (6, 16, 0.001)
+
+def language_model(study: Study, seed: int, examples: int, rate: float) -> Model:
+    """It reads so many examples, and keeps its last weights."""
+    task, size = study.task, 4
+    model = task.model(task.base, lora=True, seed=seed)
+    training = list(map(task.example, held_out_and_training(study, seed)[1]))
+    for _ in lora_steps(model, training, size, rate, math.ceil(examples / size), seed):
+        pass
+    return model
+
+
+def lora(study: Study, seed: int) -> dict[str, Scores]:
+    """It keeps its best epoch, and the loss breaks ties."""
+    task, epochs, size = study.task, 6, 16
     held_out, training = held_out_and_training(study, seed)
     model = task.model(task.base, len(task.classes), lora=True, seed=seed)
-    steps = math.ceil((examples if writes else len(training)) / size)
-    stream = batches(list(map(task.example, training)), size, random.Random(seed))
-    optimizer = model.optimizer(rate)
-    schedule = torch.optim.lr_scheduler.LinearLR(optimizer, 1.0, 0.0, epochs * steps)
+    steps = math.ceil(len(training) / size)
     checkpoints = {}
-    for _ in range(epochs):
-        for batch in itertools.islice(stream, steps):
-            model.step(batch, optimizer)
-            schedule.step()
-        scores: Scores = {"score": 0, "loss": 0} if writes else task.scores(model, held_out)
-        checkpoints[-scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
+    for done in lora_steps(model, list(map(task.example, training)), size, 0.001, epochs * steps, seed):
+        if done % steps == 0:
+            scores = task.scores(model, held_out)
+            checkpoints[-scores["score"], scores["loss"]] = [tensor.detach().clone() for tensor in model.trained]
     for tensor, best in zip(model.trained, checkpoints[min(checkpoints)], strict=True):
         tensor.data = best
     return {name: task.scores(model, records) for name, records in study.scored.items()}

@@ -5,7 +5,7 @@ import io
 import json
 import random
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
@@ -25,6 +25,7 @@ class Study:
     sites: dict[str, list[str]]
     validation: list[str]
     test: list[str]
+    more: dict[str, list[str]] = field(default_factory=dict, kw_only=True)  # further records to score, by name
 
     @property
     def pooled(self) -> list[str]:
@@ -32,7 +33,7 @@ class Study:
 
     @property
     def scored(self) -> dict[str, list[str]]:
-        return {"validation": self.validation, "test": self.test}
+        return {"validation": self.validation, "test": self.test} | self.more
 
     def of_class(self, site: str, label: str) -> list[str]:
         return [record for record in self.sites[site] if self.task.labels(record) == [label]]
@@ -116,6 +117,11 @@ def conversations(kind: type[Task], folder: str, data: Path) -> Study:
     return Study(task, sites, *(task.read(*found(data, f"{folder}/{part}.jsonl")) for part in ("validation", "test")))
 
 
+def tools(data: Path) -> Study:
+    study = conversations(ToolCalls, "tools", data)
+    return replace(study, more={"no-call": study.task.read(*found(data, "tools/no-call.jsonl"))})
+
+
 def pacs(data: Path) -> Study:
     folders, test = found(data, "pacs/sites/*"), data / "pacs/test"
     task = Images("facebook/dinov2-small", [*folders, test])
@@ -165,7 +171,7 @@ SUITE: dict[str, Callable[[Path], Study]] = {
     "medquad": medquad,
     "commands": partial(conversations, ExactAnswers, "commands"),
     "six-sites": partial(conversations, ExactAnswers, "commands/six-sites"),
-    "tools": partial(conversations, ToolCalls, "tools"),
+    "tools": tools,
     "health": partial(conversations, FreeText, "health"),
     "pacs": pacs,
     "rare-class": rare_class,
