@@ -87,6 +87,24 @@ class JobNewTextsTest {
   }
 
   @Test
+  void oneDialogueWithAToolGetsABaseThatCallsToolsAndItsCost() throws IOException {
+    String chat =
+        """
+        {"messages": [{"role": "user", "content": "Hi."}, {"role": "assistant", "content": "Hello."}]%s}
+        """;
+    here.write("sites/a.jsonl", chat.formatted("").repeat(500));
+    assertThat(here.run(0, "job new --from ~sites")).contains("SmolLM2").doesNotContain("granite");
+
+    here.write(
+        "sites/b.jsonl", chat.formatted(", \"tools\": [{\"name\": \"ring\", \"parameters\": {}}]"));
+    assertThat(here.run(0, "job new --from ~sites"))
+        .contains("model: {from: ibm-granite/granite-4.0-350m}", "times as long", "GB of memory");
+    assertThat(here.run(0, "job new --from ~sites --model some/model"))
+        .contains("from: some/model}")
+        .doesNotContain("granite", "GB");
+  }
+
+  @Test
   void whatMakesNoJobIsRefused() throws IOException {
     here.write("names.csv", "text,label\none,Ann\ntwo,Bob\nthree,Cy\n");
     assertThat(here.run(2, "job new --from ~names.csv"))

@@ -116,7 +116,9 @@ final class JobNewCommand extends Verb {
               + ImageDraft.DEFAULT_MODEL
               + ", or for plain text and conversations "
               + ChatDraft.DEFAULT_MODEL
-              + ".")
+              + " (with tools, "
+              + ChatDraft.TOOL_MODEL
+              + ").")
   private String model;
 
   @Option(

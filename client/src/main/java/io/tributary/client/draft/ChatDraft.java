@@ -15,6 +15,16 @@ public final class ChatDraft {
   /** An English assistant that is small enough for a laptop. */
   public static final String DEFAULT_MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct";
 
+  /** One that has learned to call tools, and still trains on a laptop. */
+  public static final String TOOL_MODEL = "ibm-granite/granite-4.0-350m";
+
+  /** See docs/how-to/hyperparameters.md for the measurement. */
+  private static final String COST_OF_TOOL_MODEL =
+      JobDraft.ASSUMED
+          + "the conversations have tools, so the model is one that can call them. It trains two to three times as long as "
+          + DEFAULT_MODEL
+          + ", and a site needs at least 1.6 GB of memory in place of 1.0. --model names another\n";
+
   private static final int BYTES_A_TOKEN = 3;
   private static final int TOKENS_OF_FORMAT = 48;
   private static final int LONGEST_OF_DEFAULT_MODEL = 4096;
@@ -32,10 +42,15 @@ public final class ChatDraft {
         JobSpec.fromYaml(
             "{name: %s, rounds: 1, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 1, steps: 1}, round: {cohort: %d}}"
                 .formatted(jobName, sites == null ? 2 : sites));
-    int needed = contextLength(corpus, from);
+    Conversations conversations =
+        Conversations.of(SiteTexts.of(TextDatasets.concat(corpus.read(null).values())))
+            .orElseThrow();
+    int needed = contextLength(conversations.report(null), from);
+    boolean forTools = model == null && conversations.useTools();
+    String base = forTools ? TOOL_MODEL : model == null ? DEFAULT_MODEL : model;
     boolean lengthens =
         needed > FineTuningDefaults.CONVERSATION_TOKENS
-            && (model == null || model.equals(DEFAULT_MODEL));
+            && (base.equals(DEFAULT_MODEL) || base.equals(TOOL_MODEL));
     int context = lengthens ? LONGEST_OF_DEFAULT_MODEL : FineTuningDefaults.CONVERSATION_TOKENS;
     return
 """
@@ -47,8 +62,9 @@ model: {from: %s%s}
             .formatted(
                 context,
                 jobName,
-                FineTuningDraft.modelName(model == null ? DEFAULT_MODEL : model),
+                FineTuningDraft.modelName(base),
                 lengthens ? ", context-length: " + context : "")
+        + (forTools ? COST_OF_TOOL_MODEL : "")
         + (needed > context
             ? "# WARNING: some conversations need a context-length of about "
                 + needed
@@ -58,11 +74,7 @@ model: {from: %s%s}
   }
 
   /** A power of two into which nearly all conversations fit. */
-  private static int contextLength(TextCorpus corpus, Path from) {
-    ConversationReport all =
-        Conversations.of(SiteTexts.of(TextDatasets.concat(corpus.read(null).values())))
-            .orElseThrow()
-            .report(null);
+  private static int contextLength(ConversationReport all, Path from) {
     Require.that(
         all.targets() > 0,
         from + " has no conversation to learn from: " + String.join("; ", all.leftOut().keySet()));

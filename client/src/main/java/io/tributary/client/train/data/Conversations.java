@@ -144,6 +144,11 @@ public final class Conversations {
         new AtomicBoolean(standsIn));
   }
 
+  /** Whether any of them offers a tool, or calls one. */
+  public boolean useTools() {
+    return IntStream.range(0, stored.count()).mapToObj(stored::get).anyMatch(Message::useTools);
+  }
+
   private boolean mostlyThink() {
     long thinking =
         sample().filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink)).count();
