@@ -123,7 +123,7 @@ class SchemaLimitsTest {
                 .formatted(many(26, i -> "(?=.*%c)".formatted('a' + i)).replace(",", ""))),
         Arguments.argumentSet("anchors", "{'pattern': '%s'}".formatted("(a$|b|c)".repeat(20_000))),
         Arguments.argumentSet("groups", "{'pattern': '%s'}".formatted("(".repeat(100_000))),
-        Arguments.argumentSet("length", "{'minLength': 2000000000}"),
+        Arguments.argumentSet("length", "{'pattern': 'a', 'minLength': 2000000000}"),
         Arguments.argumentSet(
             "combinations",
             "{'allOf': [%s]}"

@@ -6,6 +6,7 @@ import static io.tributary.training.chat.ChatText.THINK_END;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.training.grammar.FreeText;
 import io.tributary.training.grammar.Grammar;
+import io.tributary.training.grammar.JsonSchema;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -24,7 +25,7 @@ final class AnswerForm {
 
   AnswerForm(ChatFormat format, boolean thinks, List<Tool> offered, AnswerRules rules) {
     calls = offered.isEmpty() ? null : new CallForm(format.tools(), offered, rules);
-    json = rules.schema().map(schema -> schema.before(Grammar.END)).orElse(null);
+    json = rules.schema().map(JsonSchema::alone).orElse(null);
     requiresCall = !rules.allowed(offered).isEmpty() && rules.requiresCall();
     mayThink = thinks || (json == null && !requiresCall);
     inThought = thinks && !ChatText.thinking(format).opening().isEmpty();

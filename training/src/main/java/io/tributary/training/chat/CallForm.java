@@ -44,7 +44,8 @@ final class CallForm {
   /** Allows calls, and nothing else. */
   Grammar alone() {
     Grammar call =
-        Grammar.later(() -> afterMark(single ? Grammar.END : Grammar.either(Grammar.END, alone())));
+        Grammar.later(
+            () -> afterMark(single ? Grammar.END : Grammar.either(Grammar.lastSpaces(), alone())));
     return Grammar.spaces(Grammar.literal(mark, call));
   }
 

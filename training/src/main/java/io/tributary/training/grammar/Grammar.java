@@ -122,6 +122,11 @@ public interface Grammar {
     return all;
   }
 
+  /** Allows just enough white space to end a number: a model that wants prose would write more. */
+  static Grammar lastSpaces() {
+    return spaces(2, 2, END);
+  }
+
   static Grammar spaces(Grammar then) {
     return spaces(MAX_SPACES, MAX_LINE_BREAKS, then);
   }

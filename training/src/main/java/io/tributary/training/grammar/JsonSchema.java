@@ -116,6 +116,11 @@ public final class JsonSchema {
     return Grammar.spaces(ValueGrammar.of(shape, Grammar.spaces(then)));
   }
 
+  /** Returns the grammar of an answer that is only one value. */
+  public Grammar alone() {
+    return Grammar.spaces(ValueGrammar.of(shape, Grammar.lastSpaces()));
+  }
+
   public boolean accepts(String json) {
     return before(Grammar.END).matches(json);
   }

@@ -83,7 +83,7 @@ record Numbers(
 
   @Override
   public int cost() {
-    return list != null ? 1 : step == null || step.equals(BigDecimal.ONE) ? 32 : 128;
+    return list != null ? 1 : step == null || step.compareTo(BigDecimal.ONE) == 0 ? 32 : 128;
   }
 
   @Override

@@ -22,6 +22,7 @@ record Strings(
     @Nullable NavigableSet<String> list,
     Automaton automaton,
     int[][] fewest,
+    int min,
     int max,
     NavigableSet<String> excluded)
     implements Shape.Kind {
@@ -37,7 +38,7 @@ record Strings(
   private static final NavigableSet<String> NONE = Collections.emptyNavigableSet();
 
   static Strings listed(Collection<String> list) {
-    return new Strings(new TreeSet<>(list), ANY, new int[1][1], Integer.MAX_VALUE, NONE);
+    return new Strings(new TreeSet<>(list), ANY, new int[1][1], 0, Integer.MAX_VALUE, NONE);
   }
 
   static Strings matching(Automaton automaton, int min, int max, Budget budget) {
@@ -45,17 +46,21 @@ record Strings(
     if (states == 0 || min > max) {
       return listed(NONE);
     }
-    budget.spend((min + 1L) * (states + automaton.getNumTransitions() / 8 + 2));
-    int[][] fewest = new int[min + 1][states];
+    int rows =
+        automaton.equals(ANY) ? 1 : Math.min(min, NEVER) + 1; // any string can end after any number
+    budget.spend(
+        4L * rows * (states + automaton.getNumTransitions() / 32 + 2)
+            + automaton.getNumTransitions());
+    int[][] fewest = new int[rows][states];
     Arrays.setAll(fewest[0], state -> automaton.isAccept(state) ? 0 : NEVER);
     while (shorten(automaton, fewest[0], fewest[0])) {
       budget.spend(automaton.getNumTransitions() / 8);
     }
-    for (int more = 1; more <= min; more++) {
+    for (int more = 1; more < rows; more++) {
       Arrays.fill(fewest[more], NEVER);
       shorten(automaton, fewest[more - 1], fewest[more]);
     }
-    return new Strings(null, automaton, fewest, max, NONE);
+    return new Strings(null, automaton, fewest, min, max, NONE);
   }
 
   /** One pass of Bellman and Ford. It runs backwards, since most transitions lead forwards. */
@@ -70,10 +75,6 @@ record Strings(
       }
     }
     return changed;
-  }
-
-  int min() {
-    return fewest.length - 1;
   }
 
   /** Whether only its length restricts a string. */
@@ -95,7 +96,7 @@ record Strings(
   public Strings without(Collection<?> scalars) {
     NavigableSet<String> all = new TreeSet<>(excluded);
     scalars.stream().filter(String.class::isInstance).forEach(each -> all.add((String) each));
-    return new Strings(list, automaton, fewest, max, all);
+    return new Strings(list, automaton, fewest, min, max, all);
   }
 
   boolean contains(String text) {
@@ -133,9 +134,8 @@ record Strings(
     }
 
     private boolean isInReach() {
-      return state >= 0
-          && set.fewest[Math.max(0, set.min() - length)][state]
-              <= Math.min(set.max - length, NEVER - 1);
+      int missing = Math.clamp(set.min - length, 0, set.fewest.length - 1);
+      return state >= 0 && set.fewest[missing][state] <= Math.min(set.max - length, NEVER - 1);
     }
 
     private boolean mayBeExcluded() {

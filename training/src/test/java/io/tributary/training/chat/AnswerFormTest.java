@@ -125,6 +125,13 @@ class AnswerFormTest {
   }
 
   @Test
+  void aFinishedAnswerMayHaveALineBreakButNoLongRunOfSpaces() {
+    Grammar grammar = new AnswerForm(MARKED, false, TOOLS, JSON).grammar().orElseThrow();
+    assertThat(List.of("{}\r\n", TAGGED + "\n")).allMatch(grammar::matches);
+    assertThat(grammar.after("{}   ").fits()).isFalse();
+  }
+
+  @Test
   void aThoughtThatIsCutIsAllThought() {
     Reply cut = new AnswerForm(MARKED, true, TOOLS, FREE).read("<think>\nSo", false);
     assertThat(cut).isEqualTo(new Reply("So", "", "<think>\nSo", List.of()));
