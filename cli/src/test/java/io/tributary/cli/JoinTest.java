@@ -377,6 +377,14 @@ class JoinTest {
   }
 
   @Test
+  void joiningSaysWhatWouldKeepTheSiteFromStarting() throws IOException {
+    Files.writeString(
+        directory.resolve("visits.csv"), "patient_id,age\n" + "7,50\n8,61\n9,44\n".repeat(20));
+    assertThat(run(0, invite("north") + " --dir ~north --data ~visits.csv --no-start"))
+        .contains("add `person: patient_id`");
+  }
+
+  @Test
   void aSiteOfAJavaProgramJoinsWithoutDataAndTheCommandCannotStartIt() {
     assertThat(run(0, invite("north") + " --dir ~north --own-trainer"))
         .contains("ClientAgent.open")

@@ -41,6 +41,7 @@ final class JobWatch {
   static final int OUTCOME_UNKNOWN = 6;
 
   private static final int MAX_NEWS_LENGTH = 1_000;
+  private static final String SAME = " and the same --config or --coordinator";
 
   static final String EXIT_CODES =
       "Exit codes after waiting: 0 completed, 1 failed, 3 just submitted but waits for the approval of a near repeat, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
@@ -177,7 +178,11 @@ final class JobWatch {
     long heard = begun;
     JobDetails job = first;
     CtrlC.advise(
-        "The job goes on. Follow it again with `tributary job wait " + job.job().job() + "`.");
+        "The job goes on. Follow it again with `tributary job wait "
+            + job.job().job()
+            + "`"
+            + SAME
+            + ".");
     String silence = null;
     while (true) {
       tellNews(job);
@@ -187,8 +192,11 @@ final class JobWatch {
       // Unlike with a steward, nobody expects this wait, and a site may have nobody who looks.
       if (leavesRepeat && Boolean.TRUE.equals(job.job().waitsForRepeat())) {
         progress.printf(
-            "tributary: job %s stays until it is approved (%s). Follow it with `tributary job wait %1$s`%n",
-            job.job().job(), OneLine.of(String.valueOf(job.job().reason()), MAX_NEWS_LENGTH));
+            "tributary: job %s has not ended (%s). Follow it with `tributary job wait %1$s`"
+                + SAME
+                + "%n",
+            job.job().job(),
+            OneLine.of(String.valueOf(job.job().reason()), MAX_NEWS_LENGTH));
         progress.flush();
         return job;
       }
@@ -203,8 +211,11 @@ final class JobWatch {
           || (timeout != null && nanoTime.getAsLong() - begun >= timeout.toNanos())
           || Thread.currentThread().isInterrupted()) {
         progress.printf(
-            "tributary: job %s has not ended (%s): follow it again with `tributary job wait %1$s`%n",
-            job.job().job(), OneLine.of(now));
+            "tributary: job %s has not ended (%s): follow it again with `tributary job wait %1$s`"
+                + SAME
+                + "%n",
+            job.job().job(),
+            OneLine.of(now));
         progress.flush();
         return job;
       }

@@ -161,7 +161,7 @@ final class OpenAiRequests {
     if (logprobs > MAX_LOGPROBS) {
       throw ApiException.invalid(
           "logprobs",
-          "could come to %d values but may to %d: ask for fewer tokens, answers or alternatives"
+          "could come to %d values, and the limit is %d: lower max_tokens, n or top_logprobs"
               .formatted(logprobs, MAX_LOGPROBS));
     }
     List<String> stops = body.texts("stop").orElse(List.of());

@@ -22,6 +22,7 @@ import io.tributary.training.TrainingEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** What is checked before an invitation's secret is spent. */
@@ -110,6 +111,7 @@ final class JoinChecks {
     listener.reads(path);
     if (DataReader.holdsTable(config.data())) {
       TableReport table = TableReport.of(config, null);
+      tellRefusals(table.problems());
       if (table.images() != null) {
         listener.found("data", table.rows() + " images in " + path);
         return;
@@ -146,11 +148,19 @@ final class JoinChecks {
       listener.unreadable(texts);
       throw failed("the data cannot be used as it is: mend it, and run the same command again");
     }
+    tellRefusals(texts.problems());
     listener.found(
         "data",
         texts.conversations() != null
             ? texts.texts() + " conversations in " + path
             : "%d texts of %d bytes in %s".formatted(texts.texts(), texts.bytes(), path));
+  }
+
+  /** They are mended in the site's file, which only joining writes. */
+  private void tellRefusals(List<DataProblem> problems) {
+    problems.stream()
+        .filter(problem -> problem.severity() == DataProblem.Severity.REFUSED)
+        .forEach(problem -> listener.found("to mend", problem.toString()));
   }
 
   void checkDisk(SiteConfig config) throws IOException {

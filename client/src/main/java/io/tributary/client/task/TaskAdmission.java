@@ -340,7 +340,7 @@ public final class TaskAdmission implements JobExaminer {
                   .formatted(JobClasses.listed(labels), answer.getReason()));
         }
         LOG.info(
-            "job={} the coordinator asks whether this site could take part: {}",
+            "job={} the coordinator plans, and asks whether this site would take one form of the job: {}",
             job.name(),
             answer.getReason().isEmpty() ? "yes" : "no, " + answer.getReason());
       }

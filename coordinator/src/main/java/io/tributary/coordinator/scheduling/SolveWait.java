@@ -85,7 +85,7 @@ final class SolveWait {
   String advice() {
     return question.isEmpty()
         ? ""
-        : ". Going on without %s would show its own sums, as the difference of two totals, so each other site must agree by `tributary client approve %s --config FILE`"
+        : ". The job goes on when %s is back. Going on without %1$s would show its own sums, as the difference of two totals, so for that each other site must agree by `tributary client approve %s --config FILE`"
             .formatted(question, job.name());
   }
 
