@@ -104,10 +104,12 @@ class BeginTokenTest {
 
   @Test
   void aRunThatBeganWithoutItGoesOnWithoutIt() throws IOException {
-    for (String keys : List.of(WITHOUT, "")) {
-      work.write("job.yaml", JOB.formatted(keys));
-      work.run(0, "simulate --job ~job.yaml --data ~sites --workers 1 --out ~run");
-      assertThat(directory.resolve("run/simulation.json")).content().doesNotContain("begin-token");
-    }
+    String simulate = "simulate --job ~job.yaml --data ~sites --workers 1 --out ~run";
+    work.write("job.yaml", JOB.formatted(WITHOUT));
+    work.run(0, simulate);
+    work.run(0, simulate);
+    work.write("job.yaml", JOB.formatted(""));
+    assertThat(work.run(3, simulate)).contains("holds another simulation", "data.begin-token");
+    assertThat(directory.resolve("run/simulation.json")).content().doesNotContain("begin-token");
   }
 }
