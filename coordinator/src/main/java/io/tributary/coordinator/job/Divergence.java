@@ -64,7 +64,10 @@ final class Divergence {
     }
     // Sites keep their own tensors only of the newest round, so those can only begin anew.
     boolean improves =
-        isBest && !job.hasOwnModels() && !mostExceed(losses(scored), levels(initialLosses));
+        isBest
+            && !job.hasOwnModels()
+            && !mostExceed(losses(scored), levels(initialLosses))
+            && change(initial, record).filter(LossChange::lostAnswers).isEmpty();
     if (good == null
         || isSummed(record)
         || (!isSummed(good) && (record.round() == 0 || improves))) {
@@ -190,7 +193,9 @@ final class Divergence {
             || ofGiven.filter(this::isWorse).isPresent()
             || (retreat.count() > 0 && given.modelDigest().equals(initial.modelDigest()));
     Verdict verdict =
-        ofGiven.filter(change -> change.fell() || change.answerGain() > 2).isPresent()
+        ofGiven
+                .filter(change -> change.fell() ? !change.lostAnswers() : change.answerGain() > 2)
+                .isPresent()
             ? Verdict.BETTER
             : harmed ? Verdict.WORSE : ofGiven.isPresent() ? Verdict.UNCLEAR : Verdict.UNKNOWN;
     return Optional.of(
@@ -210,6 +215,9 @@ final class Divergence {
    * right. Class weights raise the loss on purpose.
    */
   private boolean isWorse(LossChange change) {
+    if (change.lostAnswers()) {
+      return true;
+    }
     return change.rose(Rise.FAR)
         ? !(change.answerGain() > 2)
         : change.rose(Rise.CLEAR)

@@ -120,6 +120,15 @@ record LossChange(JobSpec job, List<Pair> sites) {
    * and if the later model has no right answer.
    */
   double answerGain() {
+    return sites.stream().anyMatch(site -> right(site.later) > 0) ? answerChange() : Double.NaN;
+  }
+
+  /** Too high a rate can cost every right answer while the loss still falls. */
+  boolean lostAnswers() {
+    return answerChange() < -3;
+  }
+
+  private double answerChange() {
     LossChange counted =
         new LossChange(
             job,
@@ -128,7 +137,7 @@ record LossChange(JobSpec job, List<Pair> sites) {
     double after = counted.sum(site -> right(site.later));
     double all = counted.sum(site -> answers(site.later));
     double share = (before + after) / (2 * all);
-    return after == 0 ? Double.NaN : (after - before) / Math.sqrt(1 + all * share * (1 - share));
+    return (after - before) / Math.sqrt(1 + all * share * (1 - share));
   }
 
   /** NaN if the site has not counted. */

@@ -219,6 +219,18 @@ class DivergenceTest {
     assertThat(run.kept()).isEqualTo(kept);
   }
 
+  @Test
+  void aLowerLossDoesNotMakeUpForLostAnswers() {
+    Run ruined = new Run(1, "").then(answering(0.84, 70)).then(answering(0.81, 0));
+    assertThat(ruined.verdict()).isEqualTo(Verdict.WORSE);
+    assertThat(ruined.kept()).isZero();
+
+    Run late =
+        new Run(2, "").then(answering(0.84, 70)).then(answering(0.7, 85)).then(answering(0.6, 0));
+    assertThat(late.verdict()).isEqualTo(Verdict.BETTER);
+    assertThat(late.kept()).isEqualTo(1);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "500, 0.9, BETTER",
