@@ -28,6 +28,7 @@ import io.tributary.common.config.Word;
 import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.stated.DraftText;
 import io.tributary.common.stated.UnresolvedJob;
@@ -173,7 +174,7 @@ final class JobNewCommand extends Verb {
           "--analysis drafts from a table: state --from FILE, without the options for texts");
       Table table = tables.read(from);
       return write(
-          new AnalysisDraft(table, person(), rare(), analysis.asked(), this::warn)
+          new AnalysisDraft(table, person(), rareInTable(), analysis.asked(), this::warn)
               .job(
                   label,
                   name,
@@ -190,7 +191,7 @@ final class JobNewCommand extends Verb {
       if (images.isPresent()) {
         LiveLine.show("checking the images in " + from.getFileName());
         return write(
-            ImageDraft.of(images.get(), from, wanted, model, name, sites, rare()),
+            ImageDraft.of(images.get(), from, wanted, model, name, sites, rareLabels()),
             "it tells something about your images' labels.");
       }
     }
@@ -214,7 +215,14 @@ final class JobNewCommand extends Verb {
       if (asksForTexts || source.text() != null || corpus.isPlainlyTexts()) {
         return write(
             FineTuningDraft.of(
-                corpus, from, wanted, model, name, sites, TextLanguage::otherThanEnglish, rare()),
+                corpus,
+                from,
+                wanted,
+                model,
+                name,
+                sites,
+                TextLanguage::otherThanEnglish,
+                rareLabels()),
             "its classes or its scaling come from your texts.");
       }
     }
@@ -228,7 +236,7 @@ final class JobNewCommand extends Verb {
         "--label is missing: name the column to predict, or for texts their column by --text. To learn written answers, name --prompt-column and --completion-column");
     String job;
     if (table != null) {
-      job = JobDraft.of(table, person(), rare(), label, objective, name, sites, this::warn);
+      job = JobDraft.of(table, person(), rareInTable(), label, objective, name, sites, this::warn);
     } else {
       JobReader jobs =
           remote.isAsked(tables.config)
@@ -308,8 +316,21 @@ final class JobNewCommand extends Verb {
     return Optional.of(corpus).filter(any -> model != null && corpus.hasTable());
   }
 
-  private RareValues rare() {
-    return new RareValues(tables.stated().requirement(), text -> warn(DataProblems.warning(text)));
+  private RareValues rareInTable() {
+    return rare(Requirement.DIFFERENTIAL_PRIVACY);
+  }
+
+  /**
+   * Sites refuse texts and images of a class that the job lacks. So without a site's file, this
+   * data counts as a simulation's, which must be able to run its own draft.
+   */
+  private RareValues rareLabels() {
+    return rare(Requirement.NOTHING);
+  }
+
+  private RareValues rare(Requirement unstated) {
+    return new RareValues(
+        tables.stated().requirement().orElse(unstated), text -> warn(DataProblems.warning(text)));
   }
 
   private void warn(DataProblem warning) {

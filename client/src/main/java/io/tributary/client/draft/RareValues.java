@@ -41,7 +41,9 @@ public record RareValues(Requirement requirement, Consumer<String> tell) {
         "%s has values of fewer than %d persons (%s)"
             .formatted(column, minPersons, DataProblems.some(rare));
     if (requirement == Requirement.NOTHING) {
-      tell.accept(found + ": the draft lists them, since this site requires nothing");
+      tell.accept(
+          found
+              + ": the draft lists them for every site to see. It leaves them out if --config names a site that requires a protection");
       return values;
     }
     String remedy =

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -43,10 +44,10 @@ public record DataOptions(
   /** Leaves everything to be detected. */
   public static final DataOptions DETECTED = new DataOptions(null, Map.of(), null, null);
 
-  /** What the site requires of jobs on this data. Without a whole site file, it is the default. */
-  public Requirement requirement() {
+  /** What the site requires of jobs on this data, if a whole site file or the variable says so. */
+  public Optional<Requirement> requirement() {
     if (config == null || ConfigReader.readYamlKeys(config).size() == 1) {
-      return SitePolicy.DEFAULT.require();
+      return Requirement.ofEnvironment();
     }
     SiteConfig site = SiteConfig.read(config);
     Stream<SitePolicy> policies =
@@ -55,7 +56,7 @@ public record DataOptions(
             : Stream.concat(
                 Stream.of(site.policy()),
                 site.datasets().keySet().stream().map(name -> site.forDataset(name).policy()));
-    return policies.map(SitePolicy::require).sorted().findFirst().orElseThrow();
+    return policies.map(SitePolicy::require).sorted().findFirst();
   }
 
   private @Nullable DataSource atSite(Path path) {

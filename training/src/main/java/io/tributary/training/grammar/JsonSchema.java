@@ -56,7 +56,7 @@ public final class JsonSchema {
     }
     if (!unsupported.isEmpty()) {
       throw new IllegalArgumentException(
-          "the schema has %s, which is invalid or which decoding cannot follow: mend or remove that, and check the answer afterwards"
+          "the schema has %s, which decoding cannot follow: mend or remove that, and check the answer afterwards"
               .formatted(OneLine.of(String.join(", ", unsupported), 1_000)));
     } else if (!shape.hasValues()) {
       throw new IllegalArgumentException("no value fits the schema: change what it requires");
