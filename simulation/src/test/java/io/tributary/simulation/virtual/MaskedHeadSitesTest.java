@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which sites are in a masked classifier's head when they come and go. */
 @NullMarked
+@Tag("slow")
 @Tag("heavy")
 class MaskedHeadSitesTest extends Consortium {
   @Override
