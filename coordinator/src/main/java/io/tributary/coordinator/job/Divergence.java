@@ -118,7 +118,7 @@ final class Divergence {
     if (!areHigh(losses, each)) {
       return 0;
     }
-    boolean comparable = job.model().external() == null && job.local().classWeights() == null;
+    boolean comparable = job.local().classWeights() == null;
     return highInARow + (comparable && each * losses.size() >= LossChange.MIN_EXAMPLES ? 1 : 0);
   }
 

@@ -267,7 +267,7 @@ final class RoundHistory {
             context.progress().pace(),
             result.solve().map(solve -> KebabCase.of(solve.outcome())).orElse(null),
             classes.untrainedAfter(sites),
-            outcome.equals("initial") && context.models().guardsTraining() ? FORMAT : null,
+            outcome.equals("initial") && isGuarded() ? FORMAT : null,
             outcome.equals("committed")
                 ? takeBack(result.sequence(), attempt.tasks()).orElse(null)
                 : null,
@@ -496,5 +496,10 @@ final class RoundHistory {
                 .reduce(RightAnswers::plus)
                 .orElse(null)
             : null);
+  }
+
+  /** A user's own trainer may report any figure as its loss, and may ignore the job's rate. */
+  private boolean isGuarded() {
+    return context.models().guardsTraining() && context.spec().model().external() == null;
   }
 }

@@ -109,7 +109,7 @@ public record RoundRecord(
               : String.format(
                   Locale.ROOT, "; the loss went from %.4f to %.4f", initialLoss, lastLoss);
       return fails()
-          ? verdict.text() + losses + ". Lower local.learning-rate"
+          ? verdict.text() + losses + ". Check the labels, or lower local.learning-rate"
           : keptRound == null
               ? null
               : "the last model was clearly worse, so it kept that of round " + keptRound + losses;
