@@ -1280,12 +1280,6 @@ class Federation:
 
     def _submit_text(self, text: str) -> str:
         """A request without an answer may still start the job. It is repeated, since a name is taken only once."""
-        try:
-            refusal = self._ask("POST", "plan", body=text).get("refusal")
-        except Error:  # submitting says why, if that fails too
-            refusal = None
-        if refusal:
-            raise Error(refusal)
         earlier = None
         unanswered, deadline = False, time.monotonic() + _AWAY_SECONDS
         while True:
