@@ -99,7 +99,7 @@ class CoordinatorViewTest extends ExampleFederation {
         DataKind.IMAGES_FROM_SCRATCH,
         Method.LOCAL_STEPS,
         Objective.CLASSIFICATION,
-        STEPS
+        "rounds: 2, local: {learning-rate: 0.0005, steps: 3, batch-size: 4}, "
             + "model: {preset: logistic-regression}, data: {held-out-share: 0.3, image: {width: 20, height: 24, channels: 1}, label: {classes: [c, a, b]}}"),
     NETWORK(
         DataKind.ROWS_WITH_NUMBERS,
