@@ -64,7 +64,7 @@ class PooledCellsTest {
       })
   void anInteractionMayNotFitOnePatient(String covariates, String why) throws IOException {
     List<double[]> rows = rows(i -> i <= 100 ? 1 : 2, i -> i >= 100 && i < 200 ? 1 : 0);
-    assertThat(failure("covariates: [" + covariates + "]", rows)).isEqualTo("none");
+    assertThat(failure("covariates: [" + covariates + "]", rows)).endsWith("table of a by b");
     assertThat(failure("interactions: [[a, b]], covariates: [" + covariates + "]", rows))
         .contains(why);
   }
