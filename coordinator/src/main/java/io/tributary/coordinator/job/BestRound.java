@@ -129,7 +129,11 @@ public final class BestRound {
    * Returns the initial model's loss at the sites that scored a later one. It is null if one of
    * them has not scored the initial model.
    */
-  public Double initialLossBeside(RoundRecord.HeldOut later) {
+  public Double initialLossBeside(RoundRecord later) {
+    return initialLossBeside(later.heldOut());
+  }
+
+  Double initialLossBeside(RoundRecord.HeldOut later) {
     if (first == null
         || later == null
         || later.loss() == null

@@ -444,7 +444,7 @@ public final class JobViews {
         row.shownState().toString(),
         row.reason().isEmpty() ? noLoss : row.reason(),
         JobRounds.done(ledger, row, head),
-        last == null ? null : best.initialLossBeside(last.record().heldOut()),
+        last == null ? null : best.initialLossBeside(last.record()),
         last == null ? null : last.storedLoss(),
         keptDigest(row, head),
         modelDirectory(row, head),
