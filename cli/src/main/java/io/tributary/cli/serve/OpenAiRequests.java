@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 final class OpenAiRequests {
   private static final int MAX_ALTERNATIVES = 20;
 
-  /** Of one request, with their alternatives. Each takes some hundred bytes until it is sent. */
+  /** The most log probabilities in one reply. Each holds some hundred bytes until it is sent. */
   private static final int MAX_LOGPROBS = 100_000;
 
   private static final List<String> EFFORTS =

@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Reply(String thought, String text, String content, List<ToolCall> calls) {
-  /** Of a text that is only continued. */
+  /** Wraps the continuation of a plain text, which has no thought and no tool calls. */
   public static Reply of(String text) {
     return new Reply("", text, text, List.of());
   }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * all hold. A term has only well-formed keywords, as draft 2020-12 writes them.
  */
 final class Keywords {
-  /** Of references and combinations within each other, for one value. */
+  /** How deeply references, allOf, anyOf and oneOf may nest in one value's schema. */
   private static final int MAX_DEPTH = 64;
 
   /** A keyword of our own: arguments have no keys but the listed ones, even if none is listed. */

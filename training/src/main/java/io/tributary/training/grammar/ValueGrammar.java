@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * within a union does not multiply the work.
  */
 final class ValueGrammar {
-  /** Of the lists and objects in a value. */
+  /** How deeply lists and objects may nest in an answer. */
   private static final int MAX_DEPTH = 64;
 
   /** Stands for the value of a list or an object. */

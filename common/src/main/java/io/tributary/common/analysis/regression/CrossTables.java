@@ -61,7 +61,7 @@ final class CrossTables {
     return categories.isEmpty();
   }
 
-  /** Of a number that has only two adjacent codes, which its moments tell. */
+  /** Returns k if a column's mean and variance show that it holds only k and k + 1. */
   private OptionalDouble lowerCode(Moments moments) {
     double lower = Math.floor(moments.mean());
     double share = moments.mean() - lower;
