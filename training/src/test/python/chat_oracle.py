@@ -173,19 +173,16 @@ def tokenizer(name: str, special: list[str]) -> Tokenizer:
     return words
 
 
-def texts(
-    fast: PreTrainedTokenizerFast, template: str, **options: bool
-) -> list[str | None]:
+def texts(fast: PreTrainedTokenizerFast) -> list[str | None]:
     """Of each conversation; None where the template refuses it."""
     written: list[str | None] = []
     for messages in CONVERSATIONS:
         try:
             text = fast.apply_chat_template(
                 messages,
-                chat_template=template,
                 tokenize=False,
                 date_string="26 Jul 2024",
-                **options,
+                enable_thinking=False,
             )
         except (TemplateError, TypeError):
             text = None
@@ -257,7 +254,7 @@ def write_ids(model: Path, out: Path, special: list[str]) -> None:
     fast = PreTrainedTokenizerFast.from_pretrained(model)
     ids = [
         text and words.encode(text, add_special_tokens=False).ids
-        for text in texts(fast, fast.chat_template)
+        for text in texts(fast)
     ]
     words.encode_special_tokens = True
     typed = "Hi " + " ".join(special)
@@ -269,28 +266,7 @@ def main(out: Path, real: Path) -> None:
     write_ids(real, out / "real.json", CHAT_ML)
     for name in MODELS:
         write_model(name, out / name)
-    fast = PreTrainedTokenizerFast(
-        tokenizer_object=Tokenizer(models.BPE()), bos_token="<s>", eos_token="</s>"
-    )
-    cases = {}
-    collected = sorted(file.stem for file in TEMPLATES.glob("*.jinja"))
-    for name in ["smollm3", "granite", *collected]:
-        if not name.endswith("_training"):
-            template = published(name)
-            cases[name] = {
-                "template": template,
-                "texts": texts(fast, template),
-                "prompts": texts(fast, template, add_generation_prompt=True),
-                "texts at once": texts(fast, template, enable_thinking=False),
-                "thinking": texts(
-                    fast, template, add_generation_prompt=True, enable_thinking=True
-                ),
-                "unthinking": texts(
-                    fast, template, add_generation_prompt=True, enable_thinking=False
-                ),
-            }
-    everything = {"conversations": CONVERSATIONS, "templates": cases}
-    (out / "cases.json").write_text(json.dumps(everything))
+    (out / "cases.json").write_text(json.dumps({"conversations": CONVERSATIONS}))
 
 
 if __name__ == "__main__":

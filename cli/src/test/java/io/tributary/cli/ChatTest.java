@@ -107,10 +107,11 @@ class ChatTest extends ExampleFederation {
   }
 
   @Test
-  void anIrregularTemplateIsRefusedUntilTheJobStatesAFormatWhichIsThenExported()
+  void aTemplateThatWeCannotRunIsRefusedUntilTheJobStatesAFormatWhichIsThenExported()
       throws IOException {
     TinyChatModel.write(
-        directory.resolve("odd"), TinyChatModel.TEMPLATE.replace("m.content", "m.content | upper"));
+        directory.resolve("odd"),
+        TinyChatModel.TEMPLATE.replace("m.content", "m.content | wordwrap"));
     job("from: odd");
     assertThat(run(3, "client data --config ~north.yaml --job ~job.yaml"))
         .contains("state model.chat-format");

@@ -176,7 +176,7 @@ class FineTuningDefaultsTest {
     TinyChatModel.write(here.directory().resolve("chat"), TinyChatModel.TEMPLATE);
     Path file = here.write("chat.yaml", "{name: a, rounds: 1, model: {from: chat}}");
     JobSpec chat = JobFiles.read(file);
-    JobSpec refusedTemplate = withBase(chat, "chat-format", null);
+    JobSpec refusedTemplate = withBase(chat, "chat-template", null);
     assertThat(refusedTemplate).isNotEqualTo(chat);
     assertThat(goesOn(file, refusedTemplate)).isTrue();
   }

@@ -173,9 +173,9 @@ class ResponsesTest {
         "input | 0 entries | 'input':[]",
         "input[0] | object | 'input':['a']",
         "input[0].role | is bot | 'input':[{'role':'bot','content':'a'}]",
-        "input | item 0 has the type mcp_call | 'input':[{'type':'mcp_call'}]",
-        "input | item 0 needs a string as its content | 'input':[{'role':'user'}]",
-        "input | input_image | 'input':[{'role':'user','content':[{'type':'input_image'}]}]",
+        "input[0].type | is mcp_call | 'input':[{'type':'mcp_call'}]",
+        "input[0].content | is missing | 'input':[{'role':'user'}]",
+        "input[0].content | input_image | 'input':[{'role':'user','content':[{'type':'input_image'}]}]",
         "input[1].call_id | names no call | 'input':[{'role':'user','content':'a'},{'type':'function_call_output','call_id':'a','output':''}]",
         "input[0].arguments | no JSON object | 'input':[{'type':'function_call','call_id':'a','name':'f','arguments':'1'}]"
       })

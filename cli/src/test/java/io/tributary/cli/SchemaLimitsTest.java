@@ -162,11 +162,9 @@ class SchemaLimitsTest {
       tools.put(name, json("{'properties': {'x': " + EXPLODES + "}}"));
     }
     tools.put("last", json("{'properties': {'x': {'pattern': '^a+$'}}}"));
-    JsonSchema calls = JsonSchema.ofCalls(tools, "arguments");
-    assertThat(calls.accepts(json("{'name': 'last', 'arguments': {'x': 'aa'}}").toString()))
-        .isTrue();
-    assertThat(calls.accepts(json("{'name': 'last', 'arguments': {'x': 'b'}}").toString()))
-        .isFalse();
+    JsonSchema last = JsonSchema.ofTools(tools).get("last");
+    assertThat(last.accepts(json("{'x': 'aa'}").toString())).isTrue();
+    assertThat(last.accepts(json("{'x': 'b'}").toString())).isFalse();
   }
 
   @Test

@@ -9,11 +9,14 @@ import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
-import io.tributary.training.chat.ChatText;
+import io.tributary.training.chat.ChatExport;
+import io.tributary.training.chat.ChatHabits;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.Message.Role;
 import io.tributary.training.chat.Modelfile;
+import io.tributary.training.jinja.Template;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.ChatFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -111,14 +115,25 @@ class ServingGuideTest {
       for (ChatFormat format : formats()) {
         TransformerConfig stated =
             model.edit().base(Kinds.with(model.base(), "chat-format", format)).build();
-        ollama.create("stated", Modelfile.write(stated, false, null, gguf));
+        ollama.create("stated", Modelfile.write(stated, ChatHabits.NONE, null, gguf));
         for (List<Message> messages : conversations(format)) {
           assertThat(ollama.prompt("stated", messages))
               .as("%s in %s", messages, format)
-              .isEqualTo(ChatText.prompt(format, messages, false).text());
+              .isEqualTo(prompt(stated, messages));
         }
       }
     }
+  }
+
+  /** As the template that we run and export writes it. */
+  private static String prompt(TransformerConfig model, List<Message> messages) {
+    String template = new ChatExport(model, ChatFiles.of(model.base()), ChatHabits.NONE).template();
+    List<?> fields =
+        messages.stream()
+            .map(each -> Map.of("role", each.role().toString(), "content", each.content()))
+            .toList();
+    return new Template(template)
+        .render(Map.of("messages", fields, "add_generation_prompt", true), 0);
   }
 
   /** One for each thing that a format can do. */
@@ -139,23 +154,20 @@ class ServingGuideTest {
             .build());
   }
 
-  /** Those that the format can write. */
+  /** Prompts that the format can write. */
   private static List<List<Message>> conversations(ChatFormat format) {
     Message system = Message.of(Role.SYSTEM, "Be brief.");
     Message user = Message.of(Role.USER, "Why?");
     Message answer = Message.of(Role.ASSISTANT, "So.");
-    Message thought = Message.of(Role.ASSISTANT, "<think>\nHm.\n</think>\n\nSo.");
     List<List<Message>> all = new ArrayList<>();
     all.add(List.of(user, answer, user));
-    all.add(List.of(user, answer, user, answer));
-    all.add(List.of(user, thought));
     if (format.system() != null) {
-      all.add(List.of(system, user, answer));
+      all.add(List.of(system, user, answer, user));
       all.add(List.of(Message.of(Role.SYSTEM, ""), user));
     }
     if (format.system() != null && format.order() == ChatFormat.Order.ANY) {
       all.add(List.of(user, answer, system, user));
-      all.add(List.of(system, user, system, answer));
+      all.add(List.of(system, user, system, user));
       all.add(List.of(user, answer, system));
     }
     return all;

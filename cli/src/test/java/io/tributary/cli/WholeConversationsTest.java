@@ -194,7 +194,6 @@ class WholeConversationsTest {
     Map<String, Object> variables = new HashMap<>(options);
     variables.put("messages", List.of(Map.of("role", "user", "content", "q")));
     variables.put("add_generation_prompt", true);
-    return new Template(settings.get("chat_template").asText())
-        .render(variables, (text, searched) -> {});
+    return new Template(settings.get("chat_template").asText()).render(variables, 0);
   }
 }

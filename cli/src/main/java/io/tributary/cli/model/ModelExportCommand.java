@@ -4,20 +4,17 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.client.predict.AskedModel;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.history.Histories;
-import io.tributary.common.job.Objective;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
-import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
 import io.tributary.common.stated.TextWindows;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
 import io.tributary.common.time.Durations;
 import io.tributary.common.usage.Require;
-import io.tributary.training.chat.ChatFormats;
+import io.tributary.training.chat.ChatHabits;
 import io.tributary.training.chat.Modelfile;
 import io.tributary.training.export.Bfloat16Export;
 import io.tributary.training.export.ModelExport;
@@ -166,7 +163,7 @@ final class ModelExportCommand extends Verb {
         format == Format.SAFETENSORS && tokenizer == null
             ? CheckpointImport.sourceOf(named).orElse(named)
             : named;
-    ModelDescription description = withTools(model.description(), named);
+    ModelDescription description = model.description();
     Require.that(
         type != Numbers.BF16 || description.model() != null,
         "--type bf16 is for models of texts: take f16 or f32");
@@ -187,7 +184,7 @@ final class ModelExportCommand extends Verb {
                 () ->
                     Modelfile.write(
                         description.textConfig(),
-                        Histories.of(named).thinks(),
+                        ChatHabits.of(Histories.of(named)),
                         tokenizer == null ? beside : tokenizer,
                         out))
             : null;
@@ -224,16 +221,6 @@ final class ModelExportCommand extends Verb {
               "warning: the job has model.personal, and the coordinator's model has these tensors untrained: export the one under finished/ in a site's home");
     }
     return report(named, modelfile, start);
-  }
-
-  private static ModelDescription withTools(ModelDescription description, ModelDirectory named) {
-    TransformerConfig config = description.model();
-    return config != null
-            && config.base() != null
-            && Objective.of(config) == Objective.LANGUAGE_MODEL
-            && Histories.of(named).mayCallTools()
-        ? Kinds.with(description, "model", ChatFormats.namingTools(config))
-        : description;
   }
 
   private int report(ModelDirectory named, @Nullable Path modelfile, long start) {

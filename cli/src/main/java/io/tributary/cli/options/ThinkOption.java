@@ -3,7 +3,7 @@ package io.tributary.cli.options;
 import io.tributary.client.predict.AskedModel;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.usage.Require;
-import java.util.Optional;
+import io.tributary.training.chat.ChatFormats;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -19,13 +19,9 @@ public final class ThinkOption {
   private @Nullable Boolean think;
 
   public AskedModel appliedTo(AskedModel model) {
-    boolean reasons =
-        Optional.ofNullable(model.description().config().base())
-            .map(BaseModel::chatFormat)
-            .filter(format -> format.reasoning() || format.thinking() != null)
-            .isPresent();
+    BaseModel base = model.description().config().base();
     Require.that(
-        !Boolean.TRUE.equals(think) || reasons,
+        !Boolean.TRUE.equals(think) || (base != null && ChatFormats.reasons(base)),
         "this model's chat format has no think block: leave out --think");
     return model.thinking(think);
   }

@@ -20,26 +20,19 @@ import java.util.stream.IntStream;
 final class Fields {
   private final JsonNode object;
   private final String prefix;
-  private final Map<String, String> shownKeys;
   private final Set<String> read = new HashSet<>();
 
   /** The path is the object's name in messages; empty for the whole body. */
   Fields(JsonNode object, String path) {
-    this(object, path, Map.of());
-  }
-
-  /** The same for an object that was rewritten, with the keys that the client knows. */
-  Fields(JsonNode object, String path, Map<String, String> shownKeys) {
     if (!object.isObject()) {
       throw ApiException.invalid(path.isEmpty() ? "the body" : path, "must be a JSON object");
     }
     this.object = object;
-    this.shownKeys = shownKeys;
     this.prefix = path.isEmpty() ? "" : path + ".";
   }
 
   String path(String key) {
-    return prefix + shownKeys.getOrDefault(key, key);
+    return prefix + key;
   }
 
   JsonNode json() {

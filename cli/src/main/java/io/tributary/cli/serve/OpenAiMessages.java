@@ -1,52 +1,57 @@
 package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.data.conversations.ResponseItems;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.client.data.conversations.Dialogue;
+import io.tributary.client.data.conversations.Turn;
+import io.tributary.client.data.conversations.TurnReader;
 import io.tributary.client.predict.ChatReply;
 import io.tributary.client.predict.ChatRequest;
-import io.tributary.common.config.OneLine;
 import io.tributary.common.usage.Require;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Message.Role;
+import io.tributary.training.chat.Tool;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 
-/** Reads the conversation of a request: its messages, or its items. */
+/** Reads the conversation of a request, its messages or its items, as training reads a row. */
 final class OpenAiMessages {
   private static final int MAX_MESSAGES = 2_048;
 
-  /** So that an error names the key that the client sent. */
-  private static final Map<String, String> KEYS_OF_ITEMS =
-      Map.of("tool_call_id", "call_id", "tool_calls", "arguments");
-
   private OpenAiMessages() {}
 
-  static ChatRequest ofMessages(Fields body) {
-    return withMessages(new ChatRequest(), entries(body, "messages"));
+  static List<Message> ofMessages(Fields body) {
+    List<JsonNode> messages = entries(body, "messages").stream().map(Fields::json).toList();
+    return read(
+        body,
+        List.of(),
+        messages,
+        "messages",
+        place -> {
+          if (!place.key().equals("name")) { // it is in no chat template
+            throw ApiException.unsupported(place.entry() + "." + place.key(), "leave it out");
+          }
+        });
   }
 
-  static ChatRequest ofItems(Fields body, RecentItems recent) {
+  static List<Message> ofItems(Fields body, RecentItems recent) {
     for (String key : List.of("previous_response_id", "conversation")) {
       if (body.any(key).isPresent()) {
         throw ApiException.unsupported(
             key, "the server stores no prompts, so send the whole conversation as input");
       }
     }
-    ChatRequest request = new ChatRequest();
-    request = body.text("instructions").map(request::system).orElse(request);
+    List<Turn> first = new ArrayList<>();
+    body.text("instructions")
+        .ifPresent(text -> first.add(Turn.of(Role.SYSTEM, text, "instructions")));
     if (body.required("input", Fields::any).isTextual()) {
-      return request.user(body.required("input", Fields::text));
+      first.add(Turn.of(Role.USER, body.required("input", Fields::text), "input"));
+      return read(body, first, List.of(), "input", _ -> {});
     }
     List<JsonNode> items = recent.resolved(entries(body, "input"));
-    return withMessages(
-        request,
-        body
-            .checked("input", () -> Require.checked(() -> ResponseItems.messages(items)))
-            .entrySet()
-            .stream()
-            .map(each -> new Fields(each.getValue(), "input[" + each.getKey() + "]", KEYS_OF_ITEMS))
-            .toList());
+    items.forEach(item -> ((ObjectNode) item).put("type", item.path("type").asText("message")));
+    return read(body, first, items, "input", _ -> {});
   }
 
   private static List<Fields> entries(Fields body, String key) {
@@ -59,80 +64,45 @@ final class OpenAiMessages {
     return entries;
   }
 
-  private static ChatRequest withMessages(ChatRequest request, List<Fields> messages) {
-    for (Fields message : resultsInOrder(messages)) {
-      request = withMessage(request, message);
+  private static List<Message> read(
+      Fields body,
+      List<Turn> first,
+      List<JsonNode> entries,
+      String key,
+      Consumer<Turn.Place> unread) {
+    body.objects("tools").forEach(tool -> tool.allowOnly("type", "\"function\""));
+    List<Tool> tools =
+        body.any("tools")
+            .map(list -> body.checked("tools", () -> Require.checked(() -> Tool.listOf(list))))
+            .orElse(List.of());
+    try {
+      List<Turn> turns = new ArrayList<>(first);
+      for (int i = 0; i < entries.size(); i++) {
+        turns.addAll(TurnReader.read(entries.get(i), key + "[" + i + "]", unread));
+      }
+      return Dialogue.of(turns, tools);
+    } catch (Turn.UnplacedException e) {
+      throw ApiException.invalid(e.path(), e.why());
+    }
+  }
+
+  /** Returns a request with these messages, but without their tools. */
+  static ChatRequest request(List<Message> messages) {
+    ChatRequest request = new ChatRequest();
+    for (Message message : messages) {
+      request =
+          switch (message.role()) {
+            case SYSTEM -> request.system(message.content());
+            case USER -> request.user(message.content());
+            case TOOL -> request.toolResult(message.content());
+            case ASSISTANT ->
+                request.assistant(
+                    message.content(),
+                    message.calls().stream()
+                        .map(call -> new ChatReply.ToolCall(call.name(), call.arguments()))
+                        .toList());
+          };
     }
     return request;
-  }
-
-  /** Chat formats have no ids, so only its place says which call a result belongs to. */
-  private static List<Fields> resultsInOrder(List<Fields> messages) {
-    List<Fields> ordered = new ArrayList<>(messages);
-    for (int i = 0; i < ordered.size(); i++) {
-      List<Optional<String>> ids =
-          ordered.get(i).objects("tool_calls").stream().map(call -> call.text("id")).toList();
-      int end = i + 1;
-      while (end < ordered.size() && ordered.get(end).text("role").equals(Optional.of("tool"))) {
-        end++;
-      }
-      List<Fields> results = ordered.subList(i + 1, end);
-      for (Fields result : results) {
-        if (result.text("tool_call_id").isPresent() && !ids.contains(result.text("tool_call_id"))) {
-          throw ApiException.invalid(
-              result.path("tool_call_id"), "names no call of the answer before it");
-        }
-      }
-      results.sort(Comparator.comparingInt(result -> ids.indexOf(result.text("tool_call_id"))));
-      i += results.size();
-    }
-    return ordered;
-  }
-
-  private static ChatRequest withMessage(ChatRequest request, Fields message) {
-    String role = message.required("role", Fields::text);
-    List<ChatReply.ToolCall> calls =
-        message.objects("tool_calls").stream().map(OpenAiMessages::call).toList();
-    if (!calls.isEmpty() && !role.equals("assistant")) {
-      throw ApiException.unsupported(message.path("tool_calls"), "only the assistant calls tools");
-    }
-    String content =
-        role.equals("assistant") && message.any("content").isEmpty() ? "" : content(message);
-    String reasoning = role.equals("assistant") ? message.text("reasoning_content").orElse("") : "";
-    message.allowOnly("refusal", "\"\"");
-    message.refuseOthers("name", "tool_call_id", "annotations", "parsed");
-    return switch (role) {
-      case "system", "developer" -> request.system(content);
-      case "user" -> request.user(content);
-      case "tool" -> request.toolResult(content);
-      case "assistant" ->
-          message.checked("tool_calls", () -> request.assistant(reasoning, content, calls));
-      default ->
-          throw ApiException.invalid(
-              message.path("role"),
-              "is "
-                  + OneLine.of(role, 40)
-                  + " but must be system, developer, user, assistant or tool");
-    };
-  }
-
-  private static String content(Fields message) {
-    if (!message.required("content", Fields::any).isArray()) {
-      return message.required("content", Fields::text);
-    }
-    StringBuilder text = new StringBuilder();
-    for (Fields part : message.objects("content")) {
-      part.allowOnly("type", "\"text\"");
-      text.append(part.required("text", Fields::text));
-    }
-    return text.toString();
-  }
-
-  private static ChatReply.ToolCall call(Fields call) {
-    Fields function = call.details("function");
-    JsonNode arguments = function.required("arguments", Fields::any);
-    return new ChatReply.ToolCall(
-        function.required("name", Fields::text),
-        arguments.isTextual() ? arguments.asText() : arguments.toString());
   }
 }

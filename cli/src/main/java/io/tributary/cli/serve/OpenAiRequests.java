@@ -1,10 +1,11 @@
 package io.tributary.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.client.data.conversations.ResponseItems;
 import io.tributary.client.predict.ChatRequest;
 import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.LanguageModel;
+import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Tool;
 import io.tributary.training.decode.GenerationSettings;
 import java.util.List;
 import java.util.Optional;
@@ -73,11 +74,10 @@ final class OpenAiRequests {
     return withTools(OpenAiMessages.ofMessages(body), body);
   }
 
-  private static ChatRequest withTools(ChatRequest request, Fields body) {
-    List<Fields> listed = body.objects("tools");
-    listed.forEach(tool -> tool.allowOnly("type", "\"function\""));
-    List<JsonNode> tools = listed.stream().map(Fields::json).map(ResponseItems::tool).toList();
-    ChatRequest offered = body.checked("tools", () -> request.tools(tools.toString()));
+  private static ChatRequest withTools(List<Message> messages, Fields body) {
+    ChatRequest request = OpenAiMessages.request(messages);
+    ChatRequest offered =
+        request.tools(Message.toolsOf(messages).stream().map(Tool::definition).toList().toString());
     if (!body.flag("parallel_tool_calls").orElse(true)) {
       offered = offered.singleCall();
     }

@@ -4,6 +4,7 @@ import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;
 import io.tributary.training.chat.AnswerRules;
 import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Thought;
 import io.tributary.training.chat.Tool;
 import io.tributary.training.chat.ToolCall;
 import io.tributary.training.decode.GenerationSettings;
@@ -86,8 +87,7 @@ public final class ChatRequest {
 
   /** The same with its reasoning, which the model's chat format may keep or drop. */
   public ChatRequest assistant(String reasoning, String content, List<ChatReply.ToolCall> calls) {
-    String thought = reasoning.isEmpty() ? "" : "<think>\n" + reasoning + "\n</think>\n\n";
-    return assistant(thought + Objects.requireNonNull(content), calls);
+    return assistant(new Thought(reasoning, Objects.requireNonNull(content)).content(), calls);
   }
 
   /** Adds the result of a call. Results follow in the order of their calls. */

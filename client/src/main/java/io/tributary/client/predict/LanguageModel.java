@@ -118,7 +118,7 @@ public final class LanguageModel implements AutoCloseable {
   public static boolean chats(AskedModel model) {
     TextModelConfig config = model.description().textConfig();
     return config.base() != null
-        && (config.base().chatFormat() != null || Objective.of(config) == Objective.INFILLING);
+        && (config.base().chats() || Objective.of(config) == Objective.INFILLING);
   }
 
   /** A model that only continues texts may have no chat format. */

@@ -52,7 +52,7 @@ public final class ModelUse {
     }
     if (config instanceof TextModelConfig text
         && text.base() != null
-        && (text.base().chatFormat() != null
+        && (text.base().chats()
             || Objective.of(text) == Objective.INFILLING
             || hasLearnedAnswers(models))) {
       return Optional.of("generate" + model + " --chat");

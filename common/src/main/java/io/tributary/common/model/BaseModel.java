@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param pooler whether it has BERT's pooler; a classifier trains a new one if not
  * @param classifier whether it has a trained head for the job's classes, or for masked tokens
  * @param variant what is special in its family; null if nothing is
- * @param chatFormat the job's own, or that of its chat template; null if there is neither
+ * @param chatFormat how the job writes conversations; null if it states no format
+ * @param chatTemplate true if the chat template in the file writes them instead; else null
  * @param architecture null for the families that DL4J computes
  * @param vision how it reads images; null for a model of texts
  */
@@ -31,6 +32,7 @@ public record BaseModel(
     boolean classifier,
     BaseVariant variant,
     ChatFormat chatFormat,
+    Boolean chatTemplate,
     Architecture architecture,
     VisionRules vision) {
   /** The largest file: what the wire carries. */
@@ -53,12 +55,33 @@ public record BaseModel(
     }
     Checks.digest("model.base.digest", digest, "the SHA-256 of the base model's file");
     Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
+    chatTemplate = chatFormat == null && Boolean.TRUE.equals(chatTemplate) ? chatTemplate : null;
   }
 
   /** A base model with plain blocks. */
   public BaseModel(
       String name, String revision, String digest, long bytes, boolean pooler, boolean classifier) {
-    this(name, revision, digest, bytes, pooler, classifier, null, null, null, null);
+    this(name, revision, digest, bytes, pooler, classifier, null, null, null, null, null);
+  }
+
+  /** Whether it was made or trained for conversations. */
+  public boolean chats() {
+    return chatFormat != null || chatTemplate != null;
+  }
+
+  public BaseModel withoutChat() {
+    return new BaseModel(
+        name,
+        revision,
+        digest,
+        bytes,
+        pooler,
+        classifier,
+        variant,
+        null,
+        null,
+        architecture,
+        vision);
   }
 
   /** Why a model of so many bytes cannot be a base model, if it cannot. */

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * How a conversation is written for a model: what its chat template does, as plain strings. A
- * template is a program, and sites run none.
+ * How a job writes conversations in place of the model's chat template, as plain strings.
  *
  * @param begin before everything
  * @param system null if the model takes no system message
@@ -22,7 +21,7 @@ import java.util.function.Function;
  *     as in Qwen3
  * @param order of the roles
  * @param thinking what else a reasoning model's template does; null if nothing
- * @param tools how it writes tools; null if its template has none, or none that can be reproduced
+ * @param tools how it writes tools; null for the common format, or for none
  */
 public record ChatFormat(
     String begin,

@@ -91,6 +91,7 @@ public final class PyTorchDescription {
                 base.classifier() && !language,
                 null,
                 base.chatFormat(),
+                base.chatTemplate(),
                 architecture,
                 null))
         .build();

@@ -49,7 +49,7 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
           "data.pairs", List.of("model.head.pairs"),
           "data.whole-image", List.of("model.base.vision.whole-image"),
           "data.window", List.of("model.base.vision.window"),
-          "model.chat-format", List.of("model.base.chat-format"),
+          "model.chat-format", List.of("model.base.chat-format", "model.base.chat-template"),
           "schedule.passes", List.of(ScheduleKeys.PASSES));
 
   public Submission {

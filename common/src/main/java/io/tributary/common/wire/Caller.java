@@ -43,6 +43,9 @@ public record Caller(
   /** The site knows {@code privacy.least-cell} in other jobs than a table's linear model. */
   public static final String POOLED_JOBS = "pooled-jobs/1";
 
+  /** The site runs a base model's chat template. */
+  public static final String CHAT_TEMPLATES = "chat-templates/1";
+
   /** What {@link #FLOOR} implies. The protocol's first version has a site announce each. */
   private static final String IMPLIED =
       """
@@ -57,7 +60,14 @@ public record Caller(
   /** What jobs may need of a site. */
   public static final List<String> CAPABILITIES =
       Stream.concat(
-              Stream.of(FLOOR, PRIVATE_RECORDS, MASKED_SUMS, STUDIES, SOLVED_HEADS, POOLED_JOBS),
+              Stream.of(
+                  FLOOR,
+                  PRIVATE_RECORDS,
+                  MASKED_SUMS,
+                  STUDIES,
+                  SOLVED_HEADS,
+                  POOLED_JOBS,
+                  CHAT_TEMPLATES),
               Stream.of(IMPLIED.split("\\s+")))
           .toList();
 

@@ -35,6 +35,7 @@ class ArchitectureTest {
             false,
             null,
             null,
+            null,
             new Architecture("own", 8, "lm_head", tensors),
             null);
     return new TransformerConfig(300, 6, 2, 1, 8, 8).edit().base(base).tuning(tuning).build();

@@ -115,6 +115,7 @@ final class DraftReader {
                   null,
                   null,
                   null,
+                  null,
                   images ? ANY_IMAGES : null))
           .build();
     } catch (IllegalArgumentException e) {

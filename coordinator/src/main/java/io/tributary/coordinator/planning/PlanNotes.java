@@ -65,7 +65,7 @@ final class PlanNotes {
             Optional.ofNullable(answer.conversations()).ifPresent(fit -> fits.put(site, fit)));
     if (job.protectsRecords()
         && job.model().base() != null
-        && job.model().base().chatFormat() != null
+        && job.model().base().chats()
         && job.objective() == Objective.LANGUAGE_MODEL) {
       ConversationFit withheld = ConversationFit.newBuilder().setWithheld(true).build();
       answers.sites(Willingness::mayAccept).forEach(site -> fits.put(site, withheld));

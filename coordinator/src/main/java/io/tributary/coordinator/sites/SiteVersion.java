@@ -40,6 +40,10 @@ public record SiteVersion(List<String> capabilities) {
               FixedSplit::holdsFor,
               "its client knows no privacy.fixed-split: it must upgrade to " + Caller.POOLED_JOBS),
           new Need(
+              Caller.CHAT_TEMPLATES,
+              job -> job.model().base() != null && job.model().base().chatTemplate() != null,
+              "its client runs no chat template: it must upgrade to " + Caller.CHAT_TEMPLATES),
+          new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,
               "its client knows no named data sets: it must upgrade to studies/1"),

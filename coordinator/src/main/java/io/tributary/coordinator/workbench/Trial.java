@@ -83,7 +83,7 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
     }
     boolean chats =
         model.base() != null
-            && (model.base().chatFormat() != null || Objective.of(model) == Objective.INFILLING);
+            && (model.base().chats() || Objective.of(model) == Objective.INFILLING);
     return switch (Objective.of(model)) {
       case MASKED_LANGUAGE_MODEL ->
           none(

@@ -1,9 +1,8 @@
 package io.tributary.training.chat;
 
-import static io.tributary.training.chat.ChatText.THINK;
-import static io.tributary.training.chat.ChatText.THINK_END;
+import static io.tributary.training.chat.Thought.THINK;
+import static io.tributary.training.chat.Thought.THINK_END;
 
-import io.tributary.common.model.ChatFormat;
 import io.tributary.training.grammar.FreeText;
 import io.tributary.training.grammar.Grammar;
 import io.tributary.training.grammar.JsonSchema;
@@ -15,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** What an answer may look like, and how it is split: a think block, then text, calls or JSON. */
 @NullMarked
 final class AnswerForm {
+  private enum Progress {
+    GROWING,
+    CUT,
+    WHOLE
+  }
+
   private final @Nullable CallForm calls;
   private final @Nullable Grammar json;
   private final boolean requiresCall;
@@ -23,12 +28,18 @@ final class AnswerForm {
   /** Whether the prompt has begun the think block. */
   private final boolean inThought;
 
-  AnswerForm(ChatFormat format, boolean thinks, List<Tool> offered, AnswerRules rules) {
-    calls = offered.isEmpty() ? null : new CallForm(format.tools(), offered, rules);
+  /** The notation is needed only if tools are offered. */
+  AnswerForm(
+      Optional<CallNotation> notation,
+      String prompt,
+      boolean thinks,
+      List<Tool> offered,
+      AnswerRules rules) {
+    calls = offered.isEmpty() ? null : new CallForm(notation.orElseThrow(), offered, rules);
     json = rules.schema().map(JsonSchema::alone).orElse(null);
     requiresCall = !rules.allowed(offered).isEmpty() && rules.requiresCall();
     mayThink = thinks || (json == null && !requiresCall);
-    inThought = thinks && !ChatText.thinking(format).opening().isEmpty();
+    inThought = Thought.isOpenedBy(prompt);
   }
 
   /** The keywords of the tools that calls are not bound to. */
@@ -58,7 +69,7 @@ final class AnswerForm {
   Reply settled(String written) {
     return mayThink && !inThought && THINK.startsWith(written.stripLeading())
         ? Reply.of("")
-        : read(written, false);
+        : read(written, Progress.GROWING);
   }
 
   /**
@@ -67,27 +78,37 @@ final class AnswerForm {
    * @param whole whether the model has ended it; if not, what may become markup is left out
    */
   Reply read(String written, boolean whole) {
+    return read(written, whole ? Progress.WHOLE : Progress.CUT);
+  }
+
+  private Reply read(String written, Progress progress) {
     String answer = calls == null ? written : written.stripLeading();
     if (!inThought && !(mayThink && answer.stripLeading().startsWith(THINK))) {
-      return reply("", "", answer, whole);
+      return reply("", "", answer, progress);
     }
     int from = inThought ? 0 : answer.indexOf(THINK) + THINK.length();
     int end = answer.indexOf(THINK_END, from);
     if (end < 0) {
       String thought = answer.substring(from);
-      return reply(whole ? thought : CallForm.before(THINK_END, thought), answer, "", whole);
+      return reply(
+          progress == Progress.WHOLE ? thought : CallForm.before(THINK_END, thought),
+          answer,
+          "",
+          progress);
     }
     String rest = answer.substring(end + THINK_END.length()).stripLeading();
     String block = answer.substring(0, answer.length() - rest.length());
-    return reply(answer.substring(from, end), block, rest, whole);
+    return reply(answer.substring(from, end), block, rest, progress);
   }
 
-  private Reply reply(String thought, String block, String rest, boolean whole) {
+  private Reply reply(String thought, String block, String rest, Progress progress) {
+    boolean whole = progress == Progress.WHOLE;
+    boolean grows = progress == Progress.GROWING; // calls are read once, at the end
     Reply said = Reply.of(rest);
     if (calls != null && json == null && !requiresCall) {
-      said = calls.read(rest, whole);
+      said = grows ? calls.settled(rest) : calls.read(rest, whole);
     } else if (calls != null && isOnlyCalls(calls, rest, whole)) {
-      said = new Reply("", "", "", calls.read(rest, whole).calls());
+      said = new Reply("", "", "", grows ? List.of() : calls.read(rest, whole).calls());
     }
     String content = json == null ? block + said.text() : said.text();
     boolean mayCall = calls != null && json == null && !(whole && said.calls().isEmpty());

@@ -1,7 +1,7 @@
 package io.tributary.training.chat;
 
 import io.tributary.common.config.Kinds;
-import io.tributary.common.config.UserErrorException;
+import io.tributary.common.config.OneLine;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.Stack;
@@ -10,6 +10,7 @@ import io.tributary.training.chat.ChatText.Kind;
 import io.tributary.training.chat.ChatText.Piece;
 import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.grammar.TokenTrie;
+import io.tributary.training.jinja.TemplateException;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.ByteVocabulary;
@@ -17,19 +18,19 @@ import io.tributary.training.tokens.LocatedToken;
 import io.tributary.training.tokens.TextTokenizer;
 import io.tributary.training.tokens.TokenLimit;
 import io.tributary.training.tokens.TokenizerFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.text.Normalizer;
+import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collection;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -38,67 +39,78 @@ import org.jspecify.annotations.Nullable;
  * Makes a model's tokens of conversations. A decoder reads them in its chat format. An
  * encoder-decoder writes the last answer, and its source is the messages before that.
  *
- * <p>A conversation that the format cannot write is an {@link IllegalArgumentException}. Safe on
+ * <p>A conversation that the template cannot write is an {@link IllegalArgumentException}. Safe on
  * any thread.
  */
 public final class ChatEncoder implements AutoCloseable {
   private static @Nullable BaseModel keptFor;
   private static @Nullable ChatEncoder kept;
 
-  private final ChatFormat format;
+  /** Begins the reason why a template does not write a conversation. */
+  static final String REFUSED = "the model's chat template refuses the conversation";
+
+  /** A prompt with fewer characters for each position is not tokenized to see whether it fits. */
+  private static final int CHARACTERS_A_TOKEN = 4;
+
+  private final ChatSyntax syntax;
   private final MarkedTokenizer tokenizer;
-  private final OptionalInt decoderStart; // of an encoder-decoder
-  private final Map.Entry<Integer, String> endOfTurn;
-  private final Pattern special;
-  private final Pattern ofTools;
+  private final TokenGuard guard;
+  private final @Nullable Source source;
+  private final BitSet ends = new BitSet();
+  private final Map<Integer, byte[]> spoken = new HashMap<>();
   private String name = "this model";
   private @Nullable TokenLimit limit;
   private @Nullable TokenTrie spellings; // guarded by this
-  private final Map<String, String> marked = new ConcurrentHashMap<>();
 
-  private ChatEncoder(ChatFormat format, MarkedTokenizer tokenizer, OptionalInt decoderStart) {
-    this.format = format;
-    this.tokenizer = tokenizer;
-    this.decoderStart = decoderStart;
-    this.endOfTurn =
-        ChatFormats.endOfTurn(format, tokenizer.special())
-            .orElseThrow(() -> {
-              tokenizer.close();
-              return UserErrorException.usage(
-                  "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
-            });
-    this.special = anyOf(tokenizer.special().values());
-    this.ofTools = anyOf(tokenizer.ofTools());
+  /** What an encoder-decoder's two texts begin with. */
+  private record Source(String begin, int decoderStart) {}
+
+  /** It is parsed when the first model of bytes needs it. */
+  private static final class OfBytes {
+    static final ChatSyntax SYNTAX =
+        ChatFormats.syntax(
+            ToolFormats.withCommon(ChatFormat.plain("", MarkedTokenizer.Bytes.END)),
+            List.of(MarkedTokenizer.Bytes.END));
   }
 
-  private static Pattern anyOf(Collection<String> tokens) {
-    return Pattern.compile(
-        tokens.isEmpty()
-            ? "(?!)"
-            : tokens.stream()
-                .sorted(Comparator.comparingInt(String::length).reversed())
-                .map(Pattern::quote)
-                .collect(Collectors.joining("|")));
+  private ChatEncoder(ChatSyntax syntax, MarkedTokenizer tokenizer, @Nullable Source source) {
+    this.syntax = syntax;
+    this.tokenizer = tokenizer;
+    this.source = source;
+    this.guard = new TokenGuard(tokenizer.special().values(), tokenizer.ofTools());
+    String inAnswers =
+        syntax.notation().map(CallNotation::markup).orElse("")
+            + (syntax.reasons() ? Thought.NO_REASONING : "");
+    tokenizer
+        .special()
+        .forEach((id, text) -> {
+          if (syntax.ends().anyMatch(text::equals)) {
+            ends.set(id);
+          } else if (tokenizer.isSilent(id) && inAnswers.contains(text)) {
+            spoken.put(id, text.getBytes(StandardCharsets.UTF_8));
+          }
+        });
   }
 
   /** Of a decoder. */
-  static ChatEncoder of(TokenizerFile tokenizer, ChatFormat format) {
-    return new ChatEncoder(format, new RenamedTokenizer(tokenizer, format), OptionalInt.empty());
+  static ChatEncoder of(TokenizerFile tokenizer, ChatSyntax syntax) {
+    return new ChatEncoder(syntax, new RenamedTokenizer(tokenizer, syntax), null);
   }
 
-  private static ChatEncoder of(
-      TextModelConfig model, ChatFiles files, Supplier<ChatFormat> ofDecoder) {
+  private static ChatEncoder of(TextModelConfig model, ChatFiles files) {
     if (model.stack() != Stack.ENCODER_DECODER) {
-      ChatEncoder encoder = of(files.tokenizer(), ToolFormats.completed(ofDecoder.get(), files));
+      ChatEncoder encoder =
+          of(files.tokenizer(), ChatFormats.syntax(ChatFormats.ofJob(model).orElse(null), files));
       encoder.name = model.base() == null ? encoder.name : model.base().toString();
       return encoder;
     }
     ChatFormat format = ChatFormats.plain(files);
+    ChatSyntax syntax = ChatFormats.syntax(format, files.tokenizer().added().values());
     try (TextTokenizer words = files.open()) {
       return new ChatEncoder(
-          format,
-          new RenamedTokenizer(files.tokenizer(), format),
-          OptionalInt.of(new TokenizerText(words, model.vocabularySize()).start()[0]));
+          syntax,
+          new RenamedTokenizer(files.tokenizer(), syntax),
+          new Source(format.begin(), new TokenizerText(words, model.vocabularySize()).start()[0]));
     }
   }
 
@@ -110,9 +122,9 @@ public final class ChatEncoder implements AutoCloseable {
   /** Of a model that reads bytes, in the plain format. */
   public static ChatEncoder ofBytes(Stack stack) {
     return new ChatEncoder(
-        ToolFormats.withCommon(ChatFormat.plain("", MarkedTokenizer.Bytes.END)),
+        OfBytes.SYNTAX,
         new MarkedTokenizer.Bytes(),
-        stack == Stack.ENCODER_DECODER ? OptionalInt.of(ByteTokenizer.BEGIN) : OptionalInt.empty());
+        stack == Stack.ENCODER_DECODER ? new Source("", ByteTokenizer.BEGIN) : null);
   }
 
   /** Opens that of any model, to talk with it; the file is the tokenizer of an imported one. */
@@ -120,8 +132,7 @@ public final class ChatEncoder implements AutoCloseable {
     if (readsBytes(model)) {
       return ofBytes(model.stack());
     }
-    ChatFiles files = ChatFiles.of(model, tokenizer);
-    return of(model, files, () -> ChatFormats.toTalk(model, files));
+    return of(model, ChatFiles.of(model, tokenizer));
   }
 
   /** From now on, tokenizes no more of a conversation than shows that it is too long. */
@@ -136,7 +147,10 @@ public final class ChatEncoder implements AutoCloseable {
       return ofBytes(model.stack());
     }
     ChatFiles files = ChatFiles.of(model.base());
-    return of(model, files, () -> ChatFormats.atSite(model.base(), files));
+    if (model.stack() != Stack.ENCODER_DECODER) {
+      ChatFormats.requireOneAtSite(model.base(), files);
+    }
+    return of(model, files);
   }
 
   /**
@@ -160,23 +174,69 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   /** A conversation to learn from. */
-  public ChatExample example(List<Message> messages, int contextLength) {
-    ChatTokens written = written(messages);
-    if (decoderStart.isEmpty()) {
-      return new ChatExample(new int[0], written.ids(), written.targets(), contextLength)
-          .withCalls(written.calls());
+  public ChatExample example(List<Message> all, int contextLength) {
+    requireNotationOfTools(all);
+    Beginning begun = Beginning.of(all, contextLength);
+    if (source != null) {
+      return exampleWithSource(all, source, contextLength);
+    } else if (begun.messages().isEmpty()) {
+      return new ChatExample(List.of(), 0, !begun.isWhole(), begun.isWhole());
     }
-    int[] answer = IntStream.concat(decoderStart.stream(), IntStream.of(written.ids())).toArray();
-    BitSet all = new BitSet();
-    all.set(1, answer.length);
+    ChatText text = text(begun, contextLength);
+    List<ChatSequence> sequences = new ArrayList<>();
+    int length = text.tooLong().map(this::count).orElse(0);
+    for (List<Piece> pieces : text.texts()) {
+      ChatTokens tokens = tokens(pieces);
+      length = Math.max(length, tokens.count());
+      sequences.add(
+          new ChatSequence(
+              new int[0], tokens.ids(), tokens.targets(), tokens.calls(), contextLength));
+    }
+    boolean cut =
+        !begun.isWhole()
+            || text.tooLong().isPresent()
+            || sequences.stream().anyMatch(ChatSequence::isCut);
+    return new ChatExample(sequences, length, cut, begun.isWhole());
+  }
+
+  private ChatText text(Beginning begun, int contextLength) {
+    long[] checkedUpTo = {(long) CHARACTERS_A_TOKEN * contextLength};
+    Predicate<String> isTooLong =
+        prompt -> {
+          if (prompt.length() <= checkedUpTo[0]) {
+            return false;
+          }
+          checkedUpTo[0] = 2L * prompt.length();
+          return count(prompt) > contextLength;
+        };
+    return unlessRefused(
+        () -> new ChatText(syntax, guard, begun.messages(), !begun.isWhole(), isTooLong));
+  }
+
+  private ChatExample exampleWithSource(List<Message> all, Source source, int contextLength) {
+    int last = lastAnswer(all);
+    Beginning asked = Beginning.of(all.subList(0, last), contextLength);
+    Beginning answered = Beginning.of(all.subList(last, last + 1), contextLength);
+    int[] read = source(asked.messages(), source).ids();
+    int[] answer =
+        IntStream.concat(
+                IntStream.of(source.decoderStart()), IntStream.of(answer(answered, source).ids()))
+            .toArray();
+    BitSet targets = new BitSet();
+    targets.set(1, answer.length);
+    ChatSequence sequence = new ChatSequence(read, answer, targets, new BitSet(), contextLength);
     return new ChatExample(
-        source(messages.subList(0, lastAnswer(messages))).ids(), answer, all, contextLength);
+        List.of(sequence),
+        read.length + answer.length,
+        sequence.isCut(),
+        asked.isWhole() && answered.isWhole());
   }
 
   /**
    * Returns the characters of a text that its tokens lose, so that the model can never write them.
    */
-  public IntStream lostCharacters(String text) {
+  public IntStream lostCharacters(String whole) {
+    String text = whole.substring(0, Math.min(whole.length(), Beginning.MIN_CHARACTERS));
     Set<Integer> kept =
         Normalizer.normalize(tokenizer.decoded(text), Normalizer.Form.NFC)
             .codePoints()
@@ -196,72 +256,122 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   /** A conversation for people, as its tokens decode, with the targets in double brackets. */
-  public String shown(List<Message> original, int contextLength) {
-    List<Message> decoded = original.stream().map(this::asDecoded).toList();
-    List<Message> messages = writes(decoded) ? decoded : original;
-    return decoderStart.isEmpty()
-        ? written(messages).shown(contextLength + 1)
-        : source(messages.subList(0, lastAnswer(messages))).shown(contextLength)
-            + "\n"
-            + written(messages).shown(contextLength);
+  public String shown(List<Message> all, int contextLength) {
+    if (source != null) {
+      int last = lastAnswer(all);
+      return source(decoded(all.subList(0, last), contextLength).messages(), source)
+              .shown(contextLength)
+          + "\n"
+          + answer(decoded(all.subList(last, last + 1), contextLength), source)
+              .shown(contextLength);
+    }
+    return written(decoded(all, contextLength), contextLength).stream()
+        .map(tokens -> tokens.shown(contextLength + 1))
+        .collect(Collectors.joining("\n"));
   }
 
-  /** What the decoder reads. */
-  ChatTokens written(List<Message> messages) {
-    requireFormatOfTools(messages);
-    return tokens(
-        decoderStart.isEmpty()
-            ? ChatText.of(format, messages).pieces()
-            : alone(Kind.ANSWER, messages.get(lastAnswer(messages)).content(), Kind.END_OF_ANSWER));
+  private Beginning decoded(List<Message> all, int contextLength) {
+    Beginning begun = Beginning.of(all, contextLength);
+    List<Message> decoded = begun.messages().stream().map(this::asDecoded).toList();
+    return source != null || writes(decoded) ? new Beginning(decoded, begun.isWhole()) : begun;
+  }
+
+  /** What a decoder trains on. */
+  List<ChatTokens> written(Beginning begun, int contextLength) {
+    return text(begun, contextLength).texts().stream().map(this::tokens).toList();
+  }
+
+  /**
+   * Returns the text of a decoder's prompt, in which {@link TokenGuard} has guarded the messages.
+   */
+  String promptText(List<Message> messages, boolean thinks) {
+    requireNotationOfTools(messages);
+    return source != null
+        ? ""
+        : unlessRefused(
+            () -> syntax.template().given(messages, guard).prompt(messages.size(), thinks));
   }
 
   /** What the model reads before it answers: a decoder's prompt, or an encoder's source. */
-  int[] prompt(List<Message> messages, boolean thinks) {
-    requireFormatOfTools(messages);
-    return (decoderStart.isEmpty()
-            ? tokens(ChatText.prompt(format, messages, thinks).pieces())
-            : source(messages))
+  int[] prompt(List<Message> messages, String text) {
+    return (source == null
+            ? tokens(List.of(new Piece(Kind.PROMPT, text)))
+            : source(messages, source))
         .ids();
   }
 
-  private void requireFormatOfTools(List<Message> messages) {
-    if (Message.useTools(messages) && decoderStart.isPresent()) {
-      throw new IllegalArgumentException("an encoder-decoder calls no tools: take a decoder");
-    } else if (Message.useTools(messages) && format.tools() == null) {
-      throw new IllegalArgumentException(
-          "the job has no format for the tools of %s: state model.chat-format: plain or chatml for the common one"
-              .formatted(name));
+  int[] prompt(List<Message> messages, boolean thinks) {
+    return prompt(messages, promptText(messages, thinks));
+  }
+
+  private int count(String text) {
+    return tokens(List.of(new Piece(Kind.PROMPT, text))).count();
+  }
+
+  private static <T> T unlessRefused(Supplier<T> writing) {
+    try {
+      return writing.get();
+    } catch (TemplateException e) {
+      String why = OneLine.of(e);
+      throw new IllegalArgumentException(why.startsWith("it ") ? REFUSED + ": " + why : why, e);
     }
   }
 
-  ChatFormat format() {
-    return format;
+  private void requireNotationOfTools(List<Message> messages) {
+    if (Message.useTools(messages) && source != null) {
+      throw new IllegalArgumentException("an encoder-decoder calls no tools: take a decoder");
+    } else if (Message.useTools(messages) && syntax.notation().isEmpty()) {
+      throw new IllegalArgumentException(
+          "the job has no format for the tools of %s (%s): state model.chat-format: plain or chatml for the common one"
+              .formatted(name, syntax.whyNoCalls()));
+    }
+  }
+
+  /** Empty if the model's calls cannot be read. */
+  Optional<CallNotation> notation() {
+    return syntax.notation();
+  }
+
+  /** Returns the text of a special token that an answer needs, such as the mark of a call. */
+  Optional<byte[]> spoken(int token) {
+    return Optional.ofNullable(spoken.get(token));
   }
 
   /** Reading them takes a moment, and most talks need none. */
   synchronized TokenTrie spellings() {
     if (spellings == null) {
-      spellings = new TokenTrie(tokenizer.spellings());
+      byte[][] all = tokenizer.spellings();
+      spoken.forEach((id, text) -> all[id] = text);
+      spellings = new TokenTrie(all);
     }
     return spellings;
   }
 
   /** Whether the model writes a space before its answer, which is the format's. */
   boolean answersAfterSpace() {
-    return decoderStart.isEmpty() && format.assistant().before().endsWith(" ");
+    return source == null && syntax.answersAfterSpace();
   }
 
+  /** Whether the template takes a finished conversation. */
   boolean writes(List<Message> messages) {
-    return ChatText.objection(format, messages).isEmpty();
+    return Probes.unlessRefused(() -> syntax.template().text(messages)).isPresent();
   }
 
   int endOfTurn() {
-    return endOfTurn.getKey();
+    return ends.stream()
+        .filter(id -> syntax.endOfTurn().equals(tokenizer.special().get(id)))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Whether a token ends an answer, which may be another after calls than after a text. */
+  boolean ends(int token) {
+    return ends.get(token);
   }
 
   /** Whether the model can write a think block before its answer. */
   public boolean reasons() {
-    return format.reasoning() || format.thinking() != null;
+    return syntax.reasons();
   }
 
   private static int lastAnswer(List<Message> messages) {
@@ -272,39 +382,28 @@ public final class ChatEncoder implements AutoCloseable {
     return last;
   }
 
-  private ChatTokens source(List<Message> messages) {
+  private ChatTokens source(List<Message> messages, Source source) {
+    String all = messages.stream().map(Message::content).collect(Collectors.joining("\n\n"));
     return tokens(
-        alone(
-            Kind.PROMPT,
-            messages.stream().map(Message::content).collect(Collectors.joining("\n\n")),
-            Kind.MARKUP));
+        List.of(new Piece(Kind.PROMPT, source.begin() + guard.text(all) + syntax.endOfTurn())));
   }
 
-  private List<Piece> alone(Kind kind, String text, Kind end) {
-    return List.of(
-        new Piece(Kind.MARKUP, format.begin()),
-        new Piece(kind, text),
-        new Piece(end, endOfTurn.getValue()));
+  private ChatTokens answer(Beginning answer, Source source) {
+    String text = guard.text(answer.messages().getFirst().content());
+    return tokens(
+        List.of(
+            new Piece(Kind.PROMPT, source.begin()),
+            new Piece(Kind.ANSWER, text + (answer.isWhole() ? syntax.endOfTurn() : ""))));
   }
 
   private ChatTokens tokens(List<Piece> pieces) {
-    return new ChatTokens(pieces, this::encode, this::marked, endOfTurn.getValue());
+    return new ChatTokens(pieces, guard, this::encode);
   }
 
   private List<LocatedToken> encode(String text) {
     return limit == null
         ? tokenizer.encode(text)
         : limit.encode(text, tokenizer::encode, List::size);
-  }
-
-  private String marked(Piece piece) {
-    String mark = MarkedTokenizer.MARK + "$0";
-    return switch (piece.kind()) {
-      case DATA, CALL -> piece.text();
-      case PROMPT, ANSWER -> ofTools.matcher(piece.text()).replaceAll(mark);
-      case MARKUP, CALL_MARKUP, END_OF_ANSWER ->
-          marked.computeIfAbsent(piece.text(), text -> special.matcher(text).replaceAll(mark));
-    };
   }
 
   @Override

@@ -15,11 +15,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A site's conversations for one model. Each is one example and one record; one without a target
- * keeps its place, and is never in a batch.
+ * A site's conversations for one model. Each is one record, and each of its sequences an example.
+ * One without a target keeps its place, and is never in a batch.
  */
 public final class ChatExamples implements RecordExamples {
   /** A context that cuts nothing. Such examples are only counted, and keep no tokens. */
@@ -27,6 +28,7 @@ public final class ChatExamples implements RecordExamples {
 
   private final EncodedRecords records;
   private final int[] targetCounts;
+  private final int[] sequenceCounts;
   private final SortedMap<String, Integer> leftOut = new TreeMap<>();
   private final int[] hashes; // of the text, so that every model gets the same validation set
   private final int contextLength;
@@ -43,13 +45,15 @@ public final class ChatExamples implements RecordExamples {
     this.contextLength = contextLength;
     this.hashes = new int[records.count()];
     this.targetCounts = new int[hashes.length];
+    this.sequenceCounts = new int[hashes.length];
     for (int i = 0; i < hashes.length; i++) {
       List<int[]> parts = PackedInts.split(records.get(i));
       hashes[i] = parts.get(0)[0];
       targetCounts[i] = parts.get(0)[1];
+      sequenceCounts[i] = parts.get(0)[2];
       if (targetCounts[i] == 0) {
         String why =
-            lacksMemory && new ChatExample(parts.get(2)).isCut()
+            lacksMemory && ChatExample.of(parts.get(2)).isCut()
                 ? noAnswerWithin(contextLength, "give this site the memory for longer ones")
                 : new String(parts.get(1), 0, parts.get(1).length);
         leftOut.merge(why, 1, Integer::sum);
@@ -76,7 +80,7 @@ public final class ChatExamples implements RecordExamples {
     }
     int hash = messages.stream().map(Message::content).toList().hashCode();
     return PackedInts.join(
-        new int[] {hash, example.targetCount()},
+        new int[] {hash, example.targetCount(), example.sequences().size()},
         whyLeftOut.codePoints().toArray(),
         example.pack(contextLength != UNCUT));
   }
@@ -91,7 +95,7 @@ public final class ChatExamples implements RecordExamples {
   }
 
   private ChatExample example(int index) {
-    return new ChatExample(PackedInts.split(records.get(index)).get(2));
+    return ChatExample.of(PackedInts.split(records.get(index)).get(2));
   }
 
   /** All of them, in the order of the data. */
@@ -117,9 +121,14 @@ public final class ChatExamples implements RecordExamples {
   @Override
   public void fill(
       int index, boolean whole, RandomGenerator random, TokenBatch batch, Runnable filled) {
-    if (isUsable(index)) {
+    if (!isUsable(index)) {
+      return;
+    }
+    List<ChatSequence> all = example(index).sequences();
+    for (ChatSequence sequence :
+        whole || all.size() == 1 ? all : List.of(all.get(random.nextInt(all.size())))) {
       batch.clear();
-      example(index).fill(batch, 0, contextLength);
+      sequence.fill(batch, 0, contextLength);
       filled.run();
     }
   }
@@ -152,15 +161,42 @@ public final class ChatExamples implements RecordExamples {
               .formatted(
                   usable.length,
                   hashes.length,
-                  leftOut.isEmpty() ? "" : " (" + String.join("; ", leftOut.keySet()) + ")"));
+                  leftOut.isEmpty() ? "" : " (" + reasonsForOthers() + ")"));
     }
     HeldOutSplit split = split(usable, persons, heldOutShare, seed);
-    Examples.Filler filler =
-        (i, batch, sequence) -> example(i).fill(batch, sequence, contextLength);
     return new ExampleSource.Of(
         contextLength,
-        Examples.of(IntStream.of(split.training()).map(i -> usable[i]).toArray(), filler),
-        Examples.of(IntStream.of(split.heldOut()).map(i -> usable[i]).toArray(), filler),
+        examples(IntStream.of(split.training()).map(i -> usable[i]).toArray()),
+        examples(IntStream.of(split.heldOut()).map(i -> usable[i]).toArray()),
         IntStream.of(split.heldOut()).mapToLong(i -> targetCounts[usable[i]]).sum());
+  }
+
+  /** A template could spell a row out by its choice of errors, so its words stay at the site. */
+  private String reasonsForOthers() {
+    return leftOut.keySet().stream()
+        .map(why -> why.startsWith(ChatEncoder.REFUSED) ? ChatEncoder.REFUSED : why)
+        .distinct()
+        .collect(Collectors.joining("; "));
+  }
+
+  private Examples examples(int[] conversations) {
+    int[] records =
+        IntStream.of(conversations)
+            .flatMap(each -> IntStream.range(0, sequenceCounts[each]).map(_ -> each))
+            .toArray();
+    int[] places =
+        IntStream.of(conversations)
+            .flatMap(each -> IntStream.range(0, sequenceCounts[each]))
+            .toArray();
+    return Examples.of(
+        records.length,
+        index -> records[index],
+        (index, batch, sequence) -> {
+          example(records[index])
+              .sequences()
+              .get(places[index])
+              .fill(batch, sequence, contextLength);
+          batch.setContinues(sequence, places[index] > 0);
+        });
   }
 }

@@ -1,46 +1,74 @@
 package io.tributary.training.chat;
 
+import static io.tributary.training.chat.Probes.unlessRefused;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
-import io.tributary.training.jinja.TemplateException;
+import io.tributary.training.chat.Message.Role;
 import io.tributary.training.pretrained.ChatFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Tells other programs the chat format that a model was fine-tuned with. */
 public final class ChatExport {
-  private final TextModelConfig model;
   private final ChatFiles files;
-  private final boolean thinks;
+  private final ChatHabits habits;
 
-  /** Of a model that answers at once. */
-  public ChatExport(TextModelConfig model, ChatFiles files) {
-    this(model, files, false);
-  }
+  /** The job's format, unless the model's own template writes the same. */
+  private final Optional<ChatFormat> stated;
 
-  /** Of a model and its files; {@code thinks} says whether it was trained to think first. */
-  public ChatExport(TextModelConfig model, ChatFiles files, boolean thinks) {
-    this.thinks = thinks;
-    this.model = model;
+  public ChatExport(TextModelConfig model, ChatFiles files, ChatHabits habits) {
     this.files = files;
+    this.habits = habits;
+    boolean learnedPlain = habits.callsTools() && files.template().isEmpty();
+    this.stated =
+        ChatFormats.ofJob(model)
+            .or(() -> Optional.ofNullable(learnedPlain ? ChatFormats.plain(files) : null))
+            .filter(format -> !unlessRefused(() -> isOwn(format)).orElse(false))
+            .map(format -> habits.callsTools() ? ToolFormats.completed(format, files) : format);
   }
 
-  /** Changes the files of a base model where its job has stated another format than theirs. */
-  public static void restate(TextModelConfig model, boolean thinks, Map<String, byte[]> smallFiles)
-      throws IOException {
-    ChatExport chat = new ChatExport(model, ChatFiles.of(model.base()), thinks);
-    if (chat.stated().isEmpty()) {
+  private boolean isOwn(ChatFormat format) {
+    if (files.template().isEmpty()) {
+      return false;
+    }
+    ChatTemplate own = own(files.template().orElseThrow()).whole();
+    ChatTemplate ofJob = FormatTemplate.toRun(format);
+    Message padded = Message.of(Role.USER, " \nWhy?\n ");
+    return Stream.of(
+            List.of(padded),
+            List.of(Probes.SYSTEM, Probes.QUESTION, Probes.ANSWER, padded),
+            Probes.withTools(Probes.QUESTION, Probes.calling(Probes.CALL), Probes.RESULT))
+        .filter(messages -> FormatRules.objection(format, messages).isEmpty())
+        .allMatch(messages -> own.prompt(messages, false).equals(ofJob.prompt(messages, false)));
+  }
+
+  private OwnTemplate own(String source) {
+    return new OwnTemplate(source, files.tokens());
+  }
+
+  /** Changes the files of a base model where its job has written conversations otherwise. */
+  public static void restate(
+      TextModelConfig model, ChatHabits habits, Map<String, byte[]> smallFiles) throws IOException {
+    ChatExport chat = new ChatExport(model, ChatFiles.of(model.base()), habits);
+    Optional<String> template =
+        chat.stated.isPresent()
+            ? Optional.of(chat.template())
+            : chat.files
+                .template()
+                .filter(source -> !chat.forTools(source).isEmpty())
+                .map(source -> chat.forTools(source) + source);
+    if (template.isEmpty()) {
       return;
     }
-    String template = chat.template();
     smallFiles.remove("chat_template.jinja");
-    put(smallFiles, "tokenizer_config.json", "chat_template", template);
+    put(smallFiles, "tokenizer_config.json", "chat_template", template.get());
     put(
         smallFiles,
         "generation_config.json",
@@ -56,27 +84,8 @@ public final class ChatExport {
     files.put(file, keys.toPrettyString().getBytes(StandardCharsets.UTF_8));
   }
 
-  private Optional<ChatFormat> stated() {
-    return ChatFormats.ofJob(model)
-        .filter(format -> derived().filter(own -> equal(format, own)).isEmpty());
-  }
-
-  /** A job of an earlier release has the template's format without its tools. */
-  private static boolean equal(ChatFormat ofJob, ChatFormat ofTemplate) {
-    return ofJob.equals(ofTemplate) || ofJob.equals(Kinds.with(ofTemplate, "tools", null));
-  }
-
-  private Optional<ChatFormat> derived() {
-    try {
-      return ChatFormats.ofTemplate(files);
-    } catch (TemplateException hasNoFormat) {
-      return Optional.empty();
-    }
-  }
-
-  /** The job's or the template's; empty for a model that was not made for conversations. */
-  public Optional<ChatFormat> format() {
-    return ChatFormats.ofJob(model).or(this::derived);
+  private String forTools(String source) {
+    return habits.callsTools() ? unlessRefused(own(source)::forTools).orElse("") : "";
   }
 
   /**
@@ -84,36 +93,40 @@ public final class ChatExport {
    * one.
    */
   public String template() {
-    return (thinks ? FormatTemplate.THINKS_BY_DEFAULT : "")
-        + stated()
-            .map(thinks ? FormatTemplate::inBothModes : FormatTemplate::of)
-            .or(() -> files.template().map(this::asFineTuned))
+    return (habits.thinks() ? FormatTemplate.THINKS_BY_DEFAULT : "")
+        + stated
+            .map(habits.thinks() ? FormatTemplate::inBothModes : FormatTemplate::of)
+            .or(() ->
+                files
+                    .template()
+                    .map(source ->
+                        forTools(source) + unlessRefused(own(source)::fixed).orElse(source)))
             .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
   }
 
-  /** Left alone, Llama 3 and Granite would write today's date, and Qwen3 would think first. */
-  private String asFineTuned(String template) {
-    ChatFormat thinking = format().filter(format -> format.thinking() != null).orElse(null);
-    if (thinking != null) {
-      // The model's own template also knows tools, so it stays if only its last words must change.
-      return thinking.end().isEmpty()
-              && thinking.thinking().beforeSystem() == null
-              && !template.contains("strftime_now")
-          ? FormatTemplate.answeringAtOnce(template, thinking)
-          : FormatTemplate.of(thinking);
-    }
-    boolean dated = template.contains("strftime_now") && template.contains("date_string");
-    return (dated ? "{% set date_string = \"" + TemplateProbes.DATE + "\" %}\n" : "")
-        + (format().filter(ChatFormat::reasoning).isPresent()
-            ? "{% set enable_thinking = think is defined and think %}\n"
-            : "")
-        + (dated ? template : TemplateProbes.withFixedDate(template));
+  /** Empty if we cannot run the exported template. */
+  Optional<ChatSyntax> syntax() {
+    return unlessRefused(() ->
+        new ChatSyntax(
+            new ChatTemplate(template(), files.tokens()), files.tokenizer().added().values()));
   }
 
-  /** The token that ends an answer. */
+  private Optional<ChatSyntax> ofChatModel() {
+    return stated.isPresent() || files.template().isPresent() ? syntax() : Optional.empty();
+  }
+
+  /** What a conversation begins with; empty for a model that was not made for conversations. */
+  public Optional<String> opening() {
+    return ofChatModel().map(syntax -> syntax.template().beforeText(List.of()));
+  }
+
+  /** The token that ends an answer of such a model. */
   public Optional<Integer> endOfTurn() {
-    return format()
-        .flatMap(format -> ChatFormats.endOfTurn(format, files.tokenizer().added()))
-        .map(Map.Entry::getKey);
+    return ofChatModel()
+        .flatMap(syntax ->
+            files.tokenizer().added().entrySet().stream()
+                .filter(token -> token.getValue().equals(syntax.endOfTurn()))
+                .map(Map.Entry::getKey)
+                .findFirst());
   }
 }

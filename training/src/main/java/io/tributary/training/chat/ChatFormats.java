@@ -15,15 +15,15 @@ import io.tributary.training.jinja.TemplateException;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.TextTokenizer;
 import java.nio.charset.StandardCharsets;
-import java.util.Comparator;
-import java.util.Map;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses a model's chat format: the job's own, else its template's, else a plain one. */
+/** Chooses what writes a model's conversations: the job's format, else its template, else plain. */
 public final class ChatFormats {
   private static final Logger LOG = LoggerFactory.getLogger(ChatFormats.class);
   private static final String ADVICE =
@@ -31,9 +31,7 @@ public final class ChatFormats {
 
   private ChatFormats() {}
 
-  /**
-   * A pretrained model with the format that a job states or that its template has, if there is one.
-   */
+  /** A pretrained model with the format that a job states, or else with its template. */
   public static TransformerConfig resolved(TransformerConfig model, UnresolvedJob job) {
     JsonNode stated = job.chatFormat();
     if (model.stack() != Stack.DECODER || !model.head().languageModel()) {
@@ -44,17 +42,18 @@ public final class ChatFormats {
       return model;
     }
     ChatFiles files = ChatFiles.of(model.base());
-    try {
-      Optional<ChatFormat> format =
-          stated == null ? ofTemplate(files) : Optional.of(stated(stated, files, job));
-      return model
-          .edit()
-          .base(Kinds.with(model.base(), "chat-format", format.orElse(null)))
-          .build();
-    } catch (TemplateException e) { // plain texts need no format
-      LOG.warn("{}", unusable(e));
-      return model;
+    BaseModel base = model.base().withoutChat();
+    if (stated != null) {
+      base = Kinds.with(base, "chat-format", stated(stated, files, job));
+    } else if (files.template().isPresent()) {
+      try {
+        var _ = syntax(null, files);
+        base = Kinds.with(base, "chat-template", true);
+      } catch (UserErrorException e) { // plain texts need no template
+        LOG.warn("{}", e.getMessage());
+      }
     }
+    return model.edit().base(base).build();
   }
 
   private static ChatFormat stated(JsonNode stated, ChatFiles files, UnresolvedJob job) {
@@ -72,7 +71,7 @@ public final class ChatFormats {
                       "model.chat-format is %s but must be plain, chatml, or a group with user and assistant"
                           .formatted(OneLine.of(stated.toString())));
             };
-    if (endOfTurn(format, files.tokenizer().added()).isEmpty()) {
+    if (!endsAnswers(format, files.tokenizer().added().values())) {
       throw job.refused(
           "model.chat-format has no special token of %s after an answer, so no answer would end: put one, such as %s, into assistant.after, or take chat-format: plain"
               .formatted(job.from(), files.tokens().getOrDefault("eos_token", "its end token")));
@@ -80,73 +79,63 @@ public final class ChatFormats {
     return ToolFormats.areInTemplate(files) ? ToolFormats.withCommon(format) : format;
   }
 
-  static Optional<ChatFormat> ofTemplate(ChatFiles files) {
-    Optional<ChatFormat> format =
-        files.template().map(template -> FormatDerivation.of(template, files.tokens()));
-    if (format.isPresent() && endOfTurn(format.get(), files.tokenizer().added()).isEmpty()) {
-      throw new TemplateException("it ends an answer with no special token");
-    }
-    return format.map(found -> ToolFormats.areInTemplate(files) ? withTools(found, files) : found);
+  private static boolean endsAnswers(ChatFormat format, Collection<String> added) {
+    return added.stream()
+        .anyMatch(token -> !token.isBlank() && format.assistant().after().contains(token));
   }
 
-  /** A special token has no text, so a call that begins with one could not be parsed. */
-  private static ChatFormat withTools(ChatFormat format, ChatFiles files) {
-    ChatFormat whole = ToolDerivation.added(format, files.template().orElseThrow(), files.tokens());
-    if (whole.tools() == null) {
-      return format;
+  /** Without a format, it takes the model's template, and without that the plain format. */
+  static ChatSyntax syntax(@Nullable ChatFormat format, ChatFiles files) {
+    Collection<String> added = files.tokenizer().added().values();
+    String source = files.template().orElse(null);
+    if (format != null || source == null) {
+      return syntax(ToolFormats.completed(format == null ? plain(files) : format, files), added);
     }
-    try (TextTokenizer words = files.open()) {
-      String marks = whole.tools().calls().before() + whole.tools().calls().after();
-      return words.text(words.encode(marks)).strip().equals(marks.strip()) ? whole : format;
-    }
-  }
-
-  /** The format that a site trains with. It runs no template. */
-  static ChatFormat atSite(BaseModel base, ChatFiles files) {
-    if (base.chatFormat() == null && files.template().isPresent()) {
+    try {
+      return new ChatSyntax(new OwnTemplate(source, files.tokens()).whole(), added);
+    } catch (TemplateException e) {
       throw UserErrorException.usage(
-          "this site has conversations, but the job has no chat format that reproduces the chat template of "
+          "the model's chat template cannot be used (%s), so conversations are refused%s"
+              .formatted(OneLine.of(e), ADVICE),
+          e);
+    }
+  }
+
+  static ChatSyntax syntax(ChatFormat format, Collection<String> added) {
+    if (!endsAnswers(format, added)) {
+      throw UserErrorException.usage(
+          "the model has no special token that ends an answer: name one in model.chat-format, or take another model");
+    }
+    try {
+      return new ChatSyntax(FormatTemplate.toRun(format), added);
+    } catch (TemplateException e) {
+      throw UserErrorException.usage("model.chat-format cannot be used: " + OneLine.of(e), e);
+    }
+  }
+
+  /** A site runs a template only if the job says so. */
+  static void requireOneAtSite(BaseModel base, ChatFiles files) {
+    if (!base.chats() && files.template().isPresent()) {
+      throw UserErrorException.usage(
+          "this site has conversations, but the job has no chat format, and does not use the chat template of "
               + base
               + ADVICE);
     }
-    return base.chatFormat() == null ? plain(files) : base.chatFormat();
   }
 
-  /** The format in which to talk with a model. */
-  static ChatFormat toTalk(TextModelConfig model, ChatFiles files) {
-    try {
-      return ofJob(model).or(() -> ofTemplate(files)).orElseGet(() -> plain(files));
-    } catch (TemplateException e) {
-      throw UserErrorException.usage(unusable(e), e);
-    }
+  /** Whether a model can write a think block before its answer. */
+  public static boolean reasons(BaseModel base) {
+    return base.chats() && syntax(base.chatFormat(), ChatFiles.of(base)).reasons();
   }
 
-  /**
-   * Returns a model whose format names the common one for tools, if that is what it has learned.
-   * Its exports then carry a template with tools.
-   */
-  public static TransformerConfig namingTools(TransformerConfig model) {
-    ChatFiles files = ChatFiles.of(model.base());
-    ChatFormat format = ofJob(model).orElseGet(() -> plain(files));
-    return ToolFormats.areInTemplate(files)
-            || (ofJob(model).isEmpty() && files.template().isPresent())
-            || endOfTurn(format, files.tokenizer().added()).isEmpty()
-        ? model
-        : model
-            .edit()
-            .base(Kinds.with(model.base(), "chat-format", ToolFormats.withCommon(format)))
-            .build();
+  /** Returns what a model that chats has around its messages, with the tags of its thoughts. */
+  public static String markup(BaseModel base) {
+    ChatSyntax syntax = syntax(base.chatFormat(), ChatFiles.of(base));
+    return syntax.aroundMessages() + (syntax.reasons() ? Thought.NO_REASONING : "");
   }
 
   static Optional<ChatFormat> ofJob(TextModelConfig model) {
     return Optional.ofNullable(model.base()).map(BaseModel::chatFormat);
-  }
-
-  private static String unusable(TemplateException e) {
-    return "the model's chat template cannot be reproduced ("
-        + OneLine.of(String.valueOf(e.getMessage()))
-        + "), so conversations are refused"
-        + ADVICE;
   }
 
   static ChatFormat plain(ChatFiles files) {
@@ -154,23 +143,11 @@ public final class ChatFormats {
   }
 
   /** What the tokenizer puts before every text. */
-  private static String begin(ChatFiles files) {
+  static String begin(ChatFiles files) {
     try (TextTokenizer words = files.open()) {
       return IntStream.of(words.prefix())
           .mapToObj(id -> files.tokenizer().added().getOrDefault(id, ""))
           .collect(Collectors.joining());
     }
-  }
-
-  /** The first of the added tokens that follows an answer, with its id. */
-  static Optional<Map.Entry<Integer, String>> endOfTurn(
-      ChatFormat format, Map<Integer, String> added) {
-    String after = format.assistant().after();
-    return added.entrySet().stream()
-        .filter(token -> !token.getValue().isBlank() && after.contains(token.getValue()))
-        .min(
-            Comparator.comparingInt(
-                    (Map.Entry<Integer, String> token) -> after.indexOf(token.getValue()))
-                .thenComparingInt(token -> -token.getValue().length()));
   }
 }

@@ -18,6 +18,7 @@ public final class ChatPrompt implements TokenText {
   private final ChatEncoder encoder;
   private final TokenText words;
   private final int[] tokens;
+  private final int endOfTurn;
   private final AnswerForm form;
   private final Optional<Grammar> grammar;
 
@@ -35,8 +36,10 @@ public final class ChatPrompt implements TokenText {
       AnswerRules rules) {
     this.encoder = encoder;
     this.words = words;
-    this.tokens = encoder.prompt(messages, thinks);
-    this.form = new AnswerForm(encoder.format(), thinks, Message.toolsOf(messages), rules);
+    this.endOfTurn = encoder.endOfTurn();
+    String text = encoder.promptText(messages, thinks);
+    this.tokens = encoder.prompt(messages, text);
+    this.form = new AnswerForm(encoder.notation(), text, thinks, Message.toolsOf(messages), rules);
     this.grammar = form.grammar();
   }
 
@@ -67,9 +70,9 @@ public final class ChatPrompt implements TokenText {
     StringBuilder bytes = new StringBuilder();
     int count = 0;
     for (int searched = 0;
-        count < answer.size() && bytes.indexOf(ChatText.THINK_END, searched) < 0;
+        count < answer.size() && bytes.indexOf(Thought.THINK_END, searched) < 0;
         count++) {
-      searched = bytes.length() - ChatText.THINK_END.length();
+      searched = bytes.length() - Thought.THINK_END.length();
       byte[] token = encoder.spellings().spelling(answer.get(count));
       bytes.append(new String(token, StandardCharsets.ISO_8859_1));
     }
@@ -98,12 +101,12 @@ public final class ChatPrompt implements TokenText {
 
   @Override
   public int endOfText() {
-    return encoder.endOfTurn();
+    return endOfTurn;
   }
 
   @Override
   public boolean endsText(int token) {
-    return token == endOfText() || words.endsText(token);
+    return encoder.ends(token) || words.endsText(token);
   }
 
   @Override
@@ -115,8 +118,8 @@ public final class ChatPrompt implements TokenText {
         .orElse(answer);
   }
 
-  /** Leaves out the space that belongs to the format. */
-  private static final class Answer implements TokenText.Reader {
+  /** Leaves out the space that belongs to the format, and spells the special tokens of calls. */
+  private final class Answer implements TokenText.Reader {
     private final TokenText.Reader text;
     private boolean expectsSpace;
 
@@ -127,7 +130,8 @@ public final class ChatPrompt implements TokenText {
 
     @Override
     public byte[] next(int token) {
-      byte[] bytes = text.next(token);
+      byte[] decoded = text.next(token);
+      byte[] bytes = encoder.spoken(token).orElse(decoded);
       boolean drops = expectsSpace && bytes.length > 0 && bytes[0] == ' ';
       expectsSpace &= bytes.length == 0;
       return drops ? Arrays.copyOfRange(bytes, 1, bytes.length) : bytes;

@@ -2,7 +2,6 @@ package io.tributary.training.chat;
 
 import io.tributary.training.chat.ChatText.Kind;
 import io.tributary.training.chat.ChatText.Piece;
-import io.tributary.training.tokens.HuggingFaceTextTokenizer;
 import io.tributary.training.tokens.LocatedToken;
 import java.util.BitSet;
 import java.util.List;
@@ -18,45 +17,29 @@ final class ChatTokens {
   private final BitSet targets = new BitSet();
   private final BitSet calls = new BitSet();
 
-  /** Tokenizes pieces as one text; {@code mark} marks the special tokens that count in a piece. */
-  ChatTokens(
-      List<Piece> pieces,
-      Function<String, List<LocatedToken>> tokenizer,
-      Function<Piece, String> mark,
-      String endOfTurn) {
+  /** Tokenizes pieces as one text. */
+  ChatTokens(List<Piece> pieces, TokenGuard guard, Function<String, List<LocatedToken>> tokenizer) {
     StringBuilder all = new StringBuilder();
     BitSet learned = new BitSet();
     BitSet called = new BitSet();
-
     for (Piece piece : pieces) {
-      if (piece.text().contains(MarkedTokenizer.MARK)) {
-        throw new IllegalArgumentException("a message holds the noncharacter U+FDD0");
-      }
-      String text = mark.apply(piece);
-      if (piece.kind() == Kind.CALL || piece.kind() == Kind.CALL_MARKUP) {
-        called.set(all.length(), all.length() + text.length());
-        learned.or(called);
-      } else if (piece.kind() == Kind.ANSWER) {
-        boolean afterSpace =
-            !all.isEmpty() && all.charAt(all.length() - 1) == ' '; // no prompt ends with it
-        learned.set(afterSpace ? all.length() - 1 : all.length(), all.length() + text.length());
-      } else if (piece.kind() == Kind.END_OF_ANSWER) {
-        learned.set(all.length(), all.length() + text.indexOf(endOfTurn) + endOfTurn.length());
-      }
-      all.append(text);
-
-      if (all.length() > HuggingFaceTextTokenizer.MAX_TEXT) {
-        throw new IllegalArgumentException(
-            "a conversation has more than " + HuggingFaceTextTokenizer.MAX_TEXT + " characters");
-      }
+      int start = all.length();
+      all.append(guard.marked(piece.text()));
+      learned.set(start, all.length(), piece.kind() != Kind.PROMPT);
+      called.set(start, all.length(), piece.kind() == Kind.CALL);
     }
     marked = all.toString();
     tokens = tokenizer.apply(marked);
+    markTokens(learned, targets);
+    markTokens(called, calls);
+  }
+
+  private void markTokens(BitSet characters, BitSet found) {
     for (int i = 0; i < tokens.size(); i++) {
-      targets.set(i, !learned.get(tokens.get(i).start(), tokens.get(i).end()).isEmpty());
-      calls.set(
-          i,
-          !called.isEmpty() && !called.get(tokens.get(i).start(), tokens.get(i).end()).isEmpty());
+      LocatedToken token = tokens.get(i);
+      for (int at = token.start(); at < token.end() && !found.get(i); at++) {
+        found.set(i, characters.get(at));
+      }
     }
   }
 
@@ -73,9 +56,12 @@ final class ChatTokens {
     return calls;
   }
 
+  int count() {
+    return tokens.size();
+  }
+
   /** The text of the first tokens, with the targets in double brackets. */
   String shown(int most) {
-
     int count = Math.min(most, tokens.size());
     StringBuilder shown = new StringBuilder();
     int at = 0;

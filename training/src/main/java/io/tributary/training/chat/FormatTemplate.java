@@ -1,14 +1,18 @@
 package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
+import io.tributary.common.model.ChatFormat.Thinking;
 import io.tributary.common.model.ChatFormat.Tools;
 import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.training.chat.Message.Role;
+import java.util.Map;
 import java.util.Objects;
 
-/** Writes a chat format as a Jinja template, for other programs. */
+/** Writes a chat format as a Jinja template. */
 final class FormatTemplate {
+  private static final Thinking AS_USUAL = new Thinking(null, null, null, null, null);
   private static final String LAST_PROMPT =
 """
 {%- set ns = namespace(prompt=0) %}
@@ -51,21 +55,58 @@ final class FormatTemplate {
         + when("not mode.thinks", of(format, false));
   }
 
-  /**
-   * A template whose prompt opens a think block, changed to do so only if {@code think} is true.
-   */
-  static String answeringAtOnce(String template, ChatFormat format) {
-    return """
-    {% set at_once = add_generation_prompt and not (think is defined and think) %}
-    {% set add_generation_prompt = add_generation_prompt and not at_once %}
-    {% set enable_thinking = true %}
-    """
-        + template
-        + when("at_once", printed(ChatText.beforeAnswer(format, false)));
+  /** Returns what we run, which is also what we export. */
+  static ChatTemplate toRun(ChatFormat format) {
+    return new ChatTemplate(
+        format.reasoning() || format.thinking() != null ? inBothModes(format) : of(format),
+        Map.of(),
+        messages -> FormatRules.objection(format, messages));
+  }
+
+  private static Thinking thinking(ChatFormat format) {
+    return Objects.requireNonNullElse(format.thinking(), AS_USUAL);
+  }
+
+  /** The format with the strings of a conversation in which the model thinks, or does not. */
+  private static ChatFormat inMode(ChatFormat format, boolean thinks) {
+    Thinking thinking = thinking(format);
+    ChatFormat changed = format;
+    if (!thinks && !thinking.skip().isEmpty()) {
+      Turn assistant = format.assistant();
+      changed =
+          Kinds.with(
+              changed,
+              "assistant",
+              Kinds.with(assistant, "before", assistant.before() + thinking.skip()));
+    }
+    if (thinks && thinking.beforeSystem() != null) {
+      changed =
+          Kinds.with(
+              changed, "system", Kinds.with(format.system(), "before", thinking.beforeSystem()));
+    }
+    if (thinks && thinking.defaultSystem() != null) {
+      changed = Kinds.with(changed, "default-system", thinking.defaultSystem());
+    }
+    return changed;
+  }
+
+  /** What a prompt ends with. A space would be part of the answer's first token. */
+  private static String beforeAnswer(ChatFormat format, boolean thinks) {
+    String atOnce = format.reasoning() ? Thought.NO_REASONING : thinking(format).skip();
+    return (format.assistant().before() + (thinks ? thinking(format).opening() : atOnce))
+        .replaceFirst(" \\z", "");
+  }
+
+  static Turn turn(ChatFormat format, Role role) {
+    return switch (role) {
+      case SYSTEM -> format.system();
+      case USER, TOOL -> format.user();
+      case ASSISTANT -> format.assistant();
+    };
   }
 
   private static String of(ChatFormat stated, boolean thinks) {
-    ChatFormat format = ChatText.inMode(stated, thinks);
+    ChatFormat format = inMode(stated, thinks);
     StringBuilder out = new StringBuilder(printed(format.begin()));
     String withoutTools =
         format.defaultSystem() == null
@@ -89,13 +130,13 @@ final class FormatTemplate {
     }
     out.append(hasTools ? when("message.role == \"tool\"", result(format.tools())) : "");
     return out.append("{%- endfor %}\n")
-        .append(when("add_generation_prompt", printed(ChatText.beforeAnswer(stated, thinks))))
+        .append(when("add_generation_prompt", printed(beforeAnswer(stated, thinks))))
         .append(when("not add_generation_prompt", printed(format.end())))
         .toString();
   }
 
   private static String message(ChatFormat format, Role role) {
-    Turn turn = ChatText.turn(format, role);
+    Turn turn = turn(format, role);
     if (turn == null) {
       return "{{- raise_exception(\"System messages are not supported\") }}\n";
     }
@@ -195,7 +236,7 @@ final class FormatTemplate {
   }
 
   private static String earlier(ChatFormat format) {
-    return switch (ChatText.thinking(format).earlier()) {
+    return switch (thinking(format).earlier()) {
       case KEPT -> "";
       case DROPPED -> changed("split('</think>')[-1]");
       case STRIPPED -> changed("split('</think>')[-1].lstrip('\\n')");
@@ -211,6 +252,11 @@ final class FormatTemplate {
   }
 
   private static String printed(String text) {
-    return text.isEmpty() ? "" : "{{- " + TextNode.valueOf(text) + " }}\n";
+    return text.isEmpty() ? "" : "{{- " + quoted(text) + " }}\n";
+  }
+
+  /** Returns a literal of Jinja, or of Go. */
+  static String quoted(String text) {
+    return TextNode.valueOf(text).toString();
   }
 }

@@ -28,6 +28,11 @@ interface MarkedTokenizer extends AutoCloseable {
     return Set.of();
   }
 
+  /** Whether the text of an answer leaves one of them out. */
+  default boolean isSilent(int id) {
+    return true;
+  }
+
   List<LocatedToken> encode(String marked);
 
   /** Returns the bytes of each token; none for one that the text of an answer leaves out. */

@@ -19,6 +19,8 @@ public record Message(
     boolean learned,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<ToolCall> calls,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Tool> tools) {
+  private static final long CHARACTERS_OF_MARKUP = 64;
+
   /** Who speaks. */
   public enum Role {
     SYSTEM,
@@ -51,6 +53,14 @@ public record Message(
   /** A message that is learned if it is an answer. */
   public static Message of(Role role, String content) {
     return new Message(role, content, true, List.of(), List.of());
+  }
+
+  /** Returns about how many characters a template writes for it. */
+  long characters() {
+    return CHARACTERS_OF_MARKUP
+        + content.length()
+        + calls.stream().mapToLong(call -> CHARACTERS_OF_MARKUP + call.arguments().length()).sum()
+        + tools.stream().mapToLong(tool -> tool.definition().length()).sum();
   }
 
   public Message learnedIf(boolean condition) {

@@ -3,7 +3,6 @@ package io.tributary.training.chat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.Json;
 import io.tributary.training.tokens.HuggingFaceTextTokenizer;
@@ -14,35 +13,30 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** A {@code tokenizer.json} whose special tokens have the mark in their names. */
 final class RenamedTokenizer implements MarkedTokenizer {
   private final HuggingFaceTextTokenizer tokenizer;
   private final Map<Integer, String> special = new HashMap<>();
   private final Set<String> ofTools = new HashSet<>();
+  private final BitSet silent = new BitSet();
   private final TokenizerFile file;
 
   /** The library numbers added tokens by itself: from its ids to the file's. */
   private final Map<Integer, Integer> ids = new HashMap<>();
 
-  /** An added token that the format writes around messages is special, whatever the file says. */
-  RenamedTokenizer(TokenizerFile file, ChatFormat format) {
+  /** An added token that is written around messages is special, whatever the file says. */
+  RenamedTokenizer(TokenizerFile file, ChatSyntax syntax) {
     this.file = file;
-    String toolMarkup = ToolFormats.markup(format);
-    String markup =
-        Stream.of(format.system(), format.user(), format.assistant())
-            .filter(Objects::nonNull)
-            .map(turn -> turn.before() + turn.after())
-            .collect(Collectors.joining());
+    String toolMarkup = syntax.aroundTools();
+    String markup = syntax.aroundMessages();
     try {
       ObjectNode json = Json.MAPPER.readValue(file.json(), ObjectNode.class);
       json.putNull("post_processor"); // it would trim the offsets
@@ -50,12 +44,13 @@ final class RenamedTokenizer implements MarkedTokenizer {
         String text = token.path("content").asText();
         boolean always =
             token.path("special").asBoolean() || (!text.isBlank() && markup.contains(text));
-        if (!always && !text.isBlank() && toolMarkup.contains(text)) {
+        if (!always && text.matches("[<\\[].+") && toolMarkup.contains(text)) {
           ofTools.add(text);
         }
         if (always || ofTools.contains(text)) {
           int id = token.path("id").asInt();
           special.put(id, text);
+          silent.set(id, token.path("special").asBoolean());
           ((ObjectNode) token).put("content", MARK + text);
           if (json.path("model").path("vocab").path(id) instanceof ArrayNode unigramPiece) {
             unigramPiece.set(0, MARK + text);
@@ -94,6 +89,11 @@ final class RenamedTokenizer implements MarkedTokenizer {
   }
 
   @Override
+  public boolean isSilent(int id) {
+    return silent.get(id);
+  }
+
+  @Override
   public byte[][] spellings() {
     return TokenBytes.of(file);
   }
@@ -108,9 +108,6 @@ final class RenamedTokenizer implements MarkedTokenizer {
 
   @Override
   public String decoded(String text) {
-    if (text.length() > HuggingFaceTextTokenizer.MAX_TEXT) {
-      return text;
-    }
     // The only special token of an unmarked text is that for unknown characters.
     int[] known =
         IntStream.of(tokenizer.encode(text))

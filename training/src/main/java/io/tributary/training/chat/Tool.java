@@ -1,10 +1,7 @@
 package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.OneLine;
-import io.tributary.common.store.Json;
-import io.tributary.training.jinja.PythonJson;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +18,7 @@ public record Tool(String name, String definition) {
   private static final int MAX_CHARACTERS = 100_000;
 
   /**
-   * Reads a list of definitions, with or without OpenAI's {@code "type": "function"} around each.
+   * Reads a list of definitions, in any form that {@link ToolSchemas} knows.
    *
    * @throws IllegalArgumentException if it is none
    */
@@ -43,10 +40,9 @@ public record Tool(String name, String definition) {
   }
 
   private static Tool of(JsonNode stated) {
-    ObjectNode whole = Json.MAPPER.createObjectNode().put("type", "function");
-    whole.set("function", stated);
-    JsonNode definition = stated.has("function") ? stated : whole;
-    String text = PythonJson.dumps(definition);
+    ToolCall.requireShallow(stated, "a tool");
+    JsonNode definition = ToolSchemas.definition(stated);
+    String text = ToolCall.written(definition, "a tool");
     if (text.length() > MAX_CHARACTERS) {
       throw new IllegalArgumentException(
           "a tool has %d characters but may have %d: shorten it"

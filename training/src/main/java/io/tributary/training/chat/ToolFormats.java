@@ -1,20 +1,16 @@
 package io.tributary.training.chat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Joints;
 import io.tributary.common.model.ChatFormat.Notation;
 import io.tributary.common.model.ChatFormat.Tools;
 import io.tributary.common.model.ChatFormat.Turn;
-import io.tributary.training.jinja.PythonJson;
 import io.tributary.training.pretrained.ChatFiles;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Chooses how a model's tools are written, and spells their parts. */
+/** The common format of tools, and the tools of a stated chat format. */
 @NullMarked
 final class ToolFormats {
   /** llama.cpp and Ollama parse these. */
@@ -22,7 +18,7 @@ final class ToolFormats {
       new Joints("<tool_call>\n", "\n</tool_call>\n<tool_call>\n", "\n</tool_call>");
 
   private static final Pattern KNOWS_TOOLS = Pattern.compile("\\btools\\b");
-  private static final String HEADING = "You can call these tools:\n";
+  static final String HEADING = "You can call these tools:\n";
 
   private ToolFormats() {}
 
@@ -62,20 +58,6 @@ final class ToolFormats {
             false));
   }
 
-  static String spelled(Tool tool, Notation notation) {
-    JsonNode definition = ToolCall.parsed(tool.definition());
-    return switch (notation) {
-      case JSON -> tool.definition();
-      case COMPACT -> PythonJson.compact(definition);
-      case INDENTED -> PythonJson.indented(definition, 4);
-      case PYTHON -> PythonJson.repr(definition);
-    };
-  }
-
-  static String spelled(ToolCall call, String argumentsKey) {
-    return "{\"name\": \"%s\", \"%s\": %s}".formatted(call.name(), argumentsKey, call.arguments());
-  }
-
   /** Returns what stands between a conversation's {@code begin} and its system message. */
   static String beforeSystem(ChatFormat format) {
     String own = format.tools().beforeSystem();
@@ -88,13 +70,5 @@ final class ToolFormats {
     return own != null
         ? own
         : beforeSystem(format) + format.defaultSystem() + format.tools().list().before();
-  }
-
-  /** Returns all that a format writes around tools, calls and results. */
-  static String markup(ChatFormat format) {
-    return Stream.ofNullable(format.tools())
-        .flatMap(tools -> Stream.of(tools.list(), tools.calls(), tools.results()))
-        .map(joints -> joints.before() + joints.after())
-        .collect(Collectors.joining());
   }
 }

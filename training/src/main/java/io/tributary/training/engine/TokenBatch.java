@@ -318,7 +318,12 @@ public final class TokenBatch {
     return tags;
   }
 
-  /** Whether an entity may reach into a sequence from the example before it. */
+  /** Says whether a sequence is a later part of the record of the example before it. */
+  public void setContinues(int sequence, boolean continues) {
+    continued[sequence] = continues;
+  }
+
+  /** Whether a sequence is a later part of the record of the example before it. */
   public boolean continues(int sequence) {
     return continued[sequence];
   }

@@ -34,7 +34,7 @@ final class ArchitectureDirectory {
         PoolingLayer.of(config, config.base().architecture().type(), plan.type());
     BaseSource base = BaseSource.of(config.base());
     Map<String, byte[]> files = base.smallFiles();
-    ChatExport.restate(config, plan.thinks(), files);
+    ChatExport.restate(config, plan.habits(), files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode padding = Json.MAPPER.createObjectNode();
     JsonNode source = Json.MAPPER.readTree(files.remove("config.json"));

@@ -7,6 +7,7 @@ import io.tributary.common.model.PositionRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.NewTarget;
 import io.tributary.training.chat.ChatEncoder;
+import io.tributary.training.chat.ChatHabits;
 import io.tributary.training.export.ModelExport.Plan;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.checkpoint.Checkpoint;
@@ -37,7 +38,7 @@ final class GgufModel implements Plan {
   private final String architecture;
 
   private GgufModel(
-      String name, TransformerConfig config, WeightType type, Path tokenizer, boolean thinks) {
+      String name, TransformerConfig config, WeightType type, Path tokenizer, ChatHabits habits) {
     this.name = name;
     this.tokenizer = tokenizer;
     this.config = config;
@@ -45,7 +46,7 @@ final class GgufModel implements Plan {
     this.vocabulary =
         ChatEncoder.readsBytes(config) && config.vocabularySize() == ByteVocabulary.SIZE
             ? new GgufBytes()
-            : new GgufTokenizer(config, ChatFiles.of(config, tokenizer), thinks);
+            : new GgufTokenizer(config, ChatFiles.of(config, tokenizer), habits);
     this.architecture =
         LlamaRelative.of(config)
             .map(GgufModel::architecture)
@@ -75,12 +76,12 @@ final class GgufModel implements Plan {
     } else {
       var unusedChecked = TokenizerChoice.of((TransformerConfig) config, tokenizer, false);
     }
-    return new GgufModel(name, (TransformerConfig) config, type, tokenizer, false);
+    return new GgufModel(name, (TransformerConfig) config, type, tokenizer, ChatHabits.NONE);
   }
 
   @Override
-  public Plan thinking() {
-    return new GgufModel(name, config, type, tokenizer, true);
+  public Plan with(ChatHabits habits) {
+    return new GgufModel(name, config, type, tokenizer, habits);
   }
 
   /** llama.cpp would ignore biases in Qwen3, and Llama 3's scaling in Qwen, Gemma and SmolLM3. */

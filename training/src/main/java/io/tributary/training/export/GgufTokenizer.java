@@ -6,6 +6,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ChatExport;
+import io.tributary.training.chat.ChatHabits;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.tokens.SpecialTokens;
 import io.tributary.training.tokens.TextTokenizer;
@@ -30,9 +31,9 @@ final class GgufTokenizer implements GgufVocabulary {
   private final List<String> tokens = new ArrayList<>();
   private final List<Integer> types;
 
-  GgufTokenizer(TextModelConfig model, ChatFiles files, boolean thinks) {
+  GgufTokenizer(TextModelConfig model, ChatFiles files, ChatHabits habits) {
     this.files = files;
-    this.chat = new ChatExport(model, files, thinks);
+    this.chat = new ChatExport(model, files, habits);
     try {
       json = Json.MAPPER.readTree(files.tokenizer().json());
     } catch (JsonProcessingException e) {
@@ -149,7 +150,7 @@ final class GgufTokenizer implements GgufVocabulary {
         });
     // llama.cpp has one setting for texts and conversations; a chat model's is that of its
     // conversations.
-    Optional<String> opening = chat.format().map(format -> format.begin() + format.user().before());
+    Optional<String> opening = chat.opening();
     boolean prepends =
         Stream.of("normalizer", "pre_tokenizer")
             .flatMap(key -> json.path(key).findValuesAsText("type").stream())

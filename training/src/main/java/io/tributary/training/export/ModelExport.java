@@ -18,6 +18,7 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.store.NewTarget;
+import io.tributary.training.chat.ChatHabits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -167,7 +168,9 @@ public final class ModelExport {
               + ": take safetensors or peft, or gguf for Llama and its relatives");
     }
     return new ModelExport(
-        name, config, new TunedDirectory(config, classes, type, format == Format.PEFT, false));
+        name,
+        config,
+        new TunedDirectory(config, classes, type, format == Format.PEFT, ChatHabits.NONE));
   }
 
   /**
@@ -179,7 +182,7 @@ public final class ModelExport {
     ModelHistory history = Histories.of(model);
     return new ModelExport(
         config,
-        history.thinks() ? plan.thinking() : plan,
+        plan.with(ChatHabits.of(history)),
         new Provenance(
             model.description().run(), nameSites ? history : history.withoutSiteNames()));
   }
@@ -254,8 +257,8 @@ public final class ModelExport {
     /** Whether it makes a directory, and not a file. */
     boolean directory();
 
-    /** Returns it for a model that was trained to think, whose chat template then lets it. */
-    default Plan thinking() {
+    /** Returns it for a model with these habits, which its chat template then allows. */
+    default Plan with(ChatHabits habits) {
       return this;
     }
 

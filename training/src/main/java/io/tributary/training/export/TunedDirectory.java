@@ -16,6 +16,7 @@ import io.tributary.common.store.NewTarget;
 import io.tributary.common.tensor.Layout;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.chat.ChatExport;
+import io.tributary.training.chat.ChatHabits;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.ClassNames;
 import io.tributary.training.pretrained.checkpoint.Checkpoint;
@@ -44,7 +45,7 @@ record TunedDirectory(
     List<String> classes,
     WeightType type,
     boolean asAdapter,
-    boolean thinks)
+    ChatHabits habits)
     implements ModelExport.Plan {
   private static final String CONFIG = "config.json";
   private static final String TOKENIZER_CONFIG = "tokenizer_config.json";
@@ -70,8 +71,8 @@ record TunedDirectory(
   }
 
   @Override
-  public ModelExport.Plan thinking() {
-    return new TunedDirectory(config, classes, type, asAdapter, true);
+  public ModelExport.Plan with(ChatHabits learned) {
+    return new TunedDirectory(config, classes, type, asAdapter, learned);
   }
 
   @Override
@@ -138,7 +139,7 @@ record TunedDirectory(
                           + ": export as safetensors"));
       System.arraycopy(weights, (int) tensor.offset(), all, (int) place.offset(), tensor.size());
     }
-    new TunedDirectory(adapted, classes, type, true, thinks).write(all, metadata, out);
+    new TunedDirectory(adapted, classes, type, true, habits).write(all, metadata, out);
   }
 
   private Optional<PoolingLayer> pooling(Checkpoint base) {
@@ -147,7 +148,7 @@ record TunedDirectory(
 
   private Map<String, byte[]> smallFiles(Checkpoint base, TunedTensors tensors) throws IOException {
     Map<String, byte[]> files = base.smallFiles();
-    ChatExport.restate(config, thinks, files);
+    ChatExport.restate(config, habits, files);
     ImageProcessor.restate(config.base().vision(), files);
     ObjectNode model = keys(files, CONFIG);
     Optional<LlamaRelative> relative = LlamaRelative.of(config);

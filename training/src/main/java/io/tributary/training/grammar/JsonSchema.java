@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
 import io.tributary.training.grammar.SchemaReader.Use;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,19 +72,17 @@ public final class JsonSchema {
     }
   }
 
-  /** Returns the schema of {@code {"name": NAME, KEY: arguments}}, given each tool's parameters. */
-  public static JsonSchema ofCalls(Map<String, JsonNode> tools, String argumentsKey) {
-    List<Shape.Kind> calls = new ArrayList<>();
-    Set<String> unsupported = new TreeSet<>();
+  /** The same for several tools by their names, which share one bound on the work. */
+  public static Map<String, JsonSchema> ofTools(Map<String, JsonNode> tools) {
+    Map<String, JsonSchema> schemas = new LinkedHashMap<>();
     try (Budget budget = new Budget()) {
       tools.forEach((name, parameters) -> {
+        Set<String> unsupported = new TreeSet<>();
         Shape arguments = budget.forPart(() -> arguments(parameters, budget, unsupported));
-        Map<String, Shape> named =
-            Map.of("name", new Shape(Strings.listed(List.of(name))), argumentsKey, arguments);
-        calls.add(new Shape.Fields(named, List.of("name", argumentsKey), true, List.of(), 0, 2));
+        schemas.put(name, new JsonSchema(arguments, unsupported));
       });
     }
-    return new JsonSchema(new Shape(calls.toArray(Shape.Kind[]::new)), unsupported);
+    return schemas;
   }
 
   /** Arguments are always an object, so that a call can be read. */

@@ -2,12 +2,15 @@ package io.tributary.training.jinja;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** What a macro, filter or method is called with. */
 record Arguments(List<Object> positional, Map<String, Object> named) {
+  static final Arguments NONE = new Arguments(List.of(), Map.of());
+
   /** A value that can be called. */
   interface Callee {
-    Object call(Arguments arguments);
+    Object call(Arguments arguments, Scope caller);
   }
 
   /** Undefined if there are fewer. */
@@ -20,13 +23,23 @@ record Arguments(List<Object> positional, Map<String, Object> named) {
   }
 
   Arguments from(int index) {
-    return new Arguments(positional.stream().skip(index).toList(), named);
+    return new Arguments(positional.subList(Math.min(index, count()), count()), named);
   }
 
-  /** An argument that would be ignored must not pass. */
-  void requireAtMost(int most, String callee) {
-    if (count() > most || !named.isEmpty()) {
+  /** Puts the named ones into the places of these parameters. None may be passed over. */
+  Arguments as(String callee, String... parameters) {
+    List<String> open =
+        List.of(parameters).subList(Math.min(count(), parameters.length), parameters.length);
+    if (count() > parameters.length || !open.containsAll(named.keySet())) {
       throw TemplateException.unsupported("further arguments of " + callee);
     }
+    return named.isEmpty()
+        ? this
+        : new Arguments(
+            Stream.concat(
+                    positional.stream(),
+                    open.stream().map(name -> named.getOrDefault(name, Values.UNDEFINED)))
+                .toList(),
+            Map.of());
   }
 }

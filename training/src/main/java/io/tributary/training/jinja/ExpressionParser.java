@@ -3,7 +3,6 @@ package io.tributary.training.jinja;
 import static io.tributary.training.jinja.Values.truth;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +61,19 @@ final class ExpressionParser {
     if (in.take("not", "in")) {
       return negated(binary(left, "in", arithmetic(0)));
     }
-    return COMPARISONS.contains(in.peek()) ? binary(left, in.next(), arithmetic(0)) : left;
+    return COMPARISONS.contains(in.peek()) ? comparison(left) : left;
+  }
+
+  /** Comparisons may be chained, as in {@code 1 <= x <= 9}. */
+  private Expression comparison(Expression left) {
+    String operator = in.next();
+    Expression right = arithmetic(0);
+    Expression first = binary(left, operator, right);
+    if (!COMPARISONS.contains(in.peek())) {
+      return first;
+    }
+    Expression rest = in.nested(() -> comparison(right));
+    return scope -> truth(scope.value(first)) && truth(scope.value(rest));
   }
 
   private static Expression negated(Expression operand) {
@@ -91,12 +102,21 @@ final class ExpressionParser {
     }
     boolean negates = tests && in.take("not");
     String name = in.name();
-    Function<Scope, Arguments> given = arguments();
+    Function<Scope, Arguments> given = tests ? argumentsOfTest() : arguments();
     Expression result =
         tests
             ? scope -> Builtins.test(name, scope.value(value), given.apply(scope), scope) != negates
             : scope -> Builtins.filter(name, scope.value(value), given.apply(scope), scope);
     return in.nested(() -> filtered(result));
+  }
+
+  /** One argument needs no parentheses, as in {@code x is sameas false}. */
+  private Function<Scope, Arguments> argumentsOfTest() {
+    if (!in.peek().matches("(?!(else|or|and|if|is|in|not)$)\\w+|['\"\\[{]")) {
+      return arguments();
+    }
+    Expression only = postfix();
+    return scope -> new Arguments(List.of(scope.value(only)), Map.of());
   }
 
   private Expression postfix() {
@@ -108,9 +128,13 @@ final class ExpressionParser {
   }
 
   private Expression attribute(Expression owner) {
+    if (in.peek().matches("\\d{1,9}")) {
+      Integer index = Integer.valueOf(in.next());
+      return scope -> Values.member(scope.value(owner), index, scope);
+    }
     String name = in.name();
     if (!in.peek().equals("(")) {
-      return scope -> Values.member(scope.value(owner), name);
+      return scope -> Values.member(scope.value(owner), name, scope);
     }
     Function<Scope, Arguments> given = arguments();
     return scope -> Builtins.method(name, scope.value(owner), given.apply(scope), scope);
@@ -119,14 +143,15 @@ final class ExpressionParser {
   private Expression subscript(Expression owner) {
     Expression from = bound();
     if (in.take("]")) {
-      return scope -> Values.member(scope.value(owner), scope.value(from));
+      return scope -> Values.member(scope.value(owner), scope.value(from), scope);
     }
     in.require(":");
     Expression to = bound();
     Expression step = in.take(":") ? bound() : scope -> Values.NONE;
     in.require("]");
     return scope ->
-        Values.slice(scope.value(owner), scope.value(from), scope.value(to), scope.value(step));
+        Values.slice(
+            scope.value(owner), scope.value(from), scope.value(to), scope.value(step), scope);
   }
 
   private Expression bound() {
@@ -139,10 +164,15 @@ final class ExpressionParser {
       while (in.peek().matches("['\"]")) {
         text.append(in.string());
       }
-      return scope -> text.toString();
+      String whole = text.toString();
+      return scope -> whole;
     }
     if (in.peek().matches("\\d{1,9}")) {
-      Integer number = Integer.valueOf(in.next());
+      String digits = in.next();
+      Object number =
+          in.take(".")
+              ? (Object) Double.valueOf(digits + "." + in.digits())
+              : Integer.valueOf(digits);
       return scope -> number;
     }
     if (in.take("(")) {
@@ -164,7 +194,7 @@ final class ExpressionParser {
       Function<Scope, Arguments> given = arguments();
       return scope -> {
         if (scope.get(name) instanceof Arguments.Callee callee) {
-          return callee.call(given.apply(scope));
+          return callee.call(given.apply(scope), scope);
         }
         throw TemplateException.unsupported("the function " + name);
       };
@@ -178,7 +208,16 @@ final class ExpressionParser {
 
   private Expression list(List<Expression> items, String end) {
     separated(end, () -> items.add(expression()));
-    return scope -> items.stream().map(scope::value).toList();
+    return scope -> values(items, scope);
+  }
+
+  private static List<Object> values(List<Expression> items, Scope scope) {
+    scope.spend(Scope.STEPS_AN_OBJECT);
+    List<Object> values = new ArrayList<>(items.size());
+    for (Expression item : items) {
+      values.add(scope.value(item));
+    }
+    return values;
   }
 
   private Expression dictionary() {
@@ -193,8 +232,11 @@ final class ExpressionParser {
     return scope -> {
       Map<String, Object> values = new LinkedHashMap<>();
       entries.forEach(entry ->
-          values.put(Values.string(scope.value(entry.getKey())), scope.value(entry.getValue())));
-      return values;
+          values.put(
+              scope.paid(Values.string(scope.value(entry.getKey()))),
+              scope.value(entry.getValue())));
+      scope.spend(Scope.STEPS_AN_OBJECT);
+      return scope.paid(values);
     };
   }
 
@@ -202,22 +244,32 @@ final class ExpressionParser {
   private Function<Scope, Arguments> arguments() {
     List<Expression> positional = new ArrayList<>();
     Map<String, Expression> named = new LinkedHashMap<>();
+    List<Expression> spread = new ArrayList<>();
     if (in.take("(")) {
       separated(
           ")",
           () -> {
             String name = in.peek();
-            if (name.matches("\\w+") && in.take(name, "=")) {
+            if (in.take("*", "*")) {
+              spread.add(expression());
+            } else if (name.matches("\\w{1,100}") && in.take(name, "=")) {
               named.put(name, expression());
             } else {
               positional.add(expression());
             }
           });
     }
+    if (positional.isEmpty() && named.isEmpty() && spread.isEmpty()) {
+      return scope -> Arguments.NONE;
+    }
     return scope -> {
-      Map<String, Object> values = new HashMap<>();
+      Map<String, Object> values = new LinkedHashMap<>();
       named.forEach((name, value) -> values.put(name, scope.value(value)));
-      return new Arguments(positional.stream().map(scope::value).toList(), values);
+      for (Object entries : values(spread, scope)) {
+        Values.items(entries, scope)
+            .forEach(key -> values.put(Values.string(key), Values.member(entries, key, scope)));
+      }
+      return new Arguments(values(positional, scope), values);
     };
   }
 

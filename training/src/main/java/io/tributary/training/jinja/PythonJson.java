@@ -1,97 +1,148 @@
 package io.tributary.training.jinja;
 
+import static io.tributary.training.jinja.Values.truth;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.common.config.OneLine;
 import java.math.BigDecimal;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Writes values character for character as Python does, because the model has learned that. */
 @NullMarked
 public final class PythonJson {
-  private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u\\p{XDigit}{4}|.)");
+  private final StringBuilder out = new StringBuilder();
+  private final Scope scope;
+  private String comma = ", ";
+  private String colon = ": ";
+  private @Nullable String indent;
+  private boolean ascii;
+  private boolean sorted;
+  private boolean repr;
 
-  private PythonJson() {}
+  private PythonJson(Scope scope) {
+    this.scope = scope;
+  }
 
   /** As {@code json.dumps} without {@code ensure_ascii}. */
   public static String dumps(JsonNode value) {
-    return written(value, ", ", ": ", "", "", false);
+    return dumps(
+        Template.value(value, UnaryOperator.identity()), Arguments.NONE, new Scope(Long.MAX_VALUE));
   }
 
-  public static String compact(JsonNode value) {
-    return written(value, ",", ":", "", "", false);
-  }
-
-  public static String indented(JsonNode value, int spaces) {
-    return written(value, ",", ": ", "\n", " ".repeat(spaces), false);
-  }
-
-  /** As {@code str} of the dictionaries and lists that {@code json.loads} gives. */
-  public static String repr(JsonNode value) {
-    return written(value, ", ", ": ", "", "", true);
-  }
-
-  private static String written(
-      JsonNode value, String comma, String colon, String line, String indent, boolean repr) {
-    UnaryOperator<String> quoted = repr ? PythonJson::literal : PythonJson::string;
-    if (value.isContainerNode()) {
-      String inner = line + indent;
-      Stream<String> parts =
-          value.isArray()
-              ? value.valueStream().map(item -> written(item, comma, colon, inner, indent, repr))
-              : value
-                  .propertyStream()
-                  .map(field ->
-                      quoted.apply(field.getKey())
-                          + colon
-                          + written(field.getValue(), comma, colon, inner, indent, repr));
-      String body =
-          value.isEmpty() ? "" : parts.collect(Collectors.joining(comma + inner, inner, line));
-      return value.isArray() ? "[" + body + "]" : "{" + body + "}";
-    } else if (value.isTextual()) {
-      return quoted.apply(value.asText());
-    } else if (value.isFloatingPointNumber()) {
-      return real(value.doubleValue());
-    } else if (repr && !value.isNumber()) {
-      return value.isNull() ? "None" : value.asBoolean() ? "True" : "False";
+  /**
+   * The same with {@code ensure_ascii}, {@code indent}, {@code separators} and {@code sort_keys}.
+   */
+  static String dumps(Object value, Arguments options, Scope scope) {
+    PythonJson json = new PythonJson(scope);
+    json.ascii = truth(options.get(0));
+    if (!Values.isAbsent(options.get(1))) {
+      json.indent = Values.string(Values.apply("*", " ", options.get(1), scope));
+      json.comma = ",";
     }
-    return value.toString();
+    if (!Values.isAbsent(options.get(2))) {
+      json.comma = Values.string(Values.member(options.get(2), 0, scope));
+      json.colon = Values.string(Values.member(options.get(2), 1, scope));
+    }
+    json.sorted = truth(options.get(3));
+    return json.write(value, 0).toString();
   }
 
-  public static String string(String text) {
-    return ESCAPE
-        .matcher(TextNode.valueOf(text).toString())
-        .replaceAll(escape -> Matcher.quoteReplacement(escape.group().toLowerCase(Locale.ROOT)));
+  /** As {@code repr}. */
+  static String repr(Object value, Scope scope) {
+    PythonJson python = new PythonJson(scope);
+    python.repr = true;
+    return python.write(value, 0).toString();
   }
 
-  private static String literal(String text) {
-    String quote = text.contains("'") && !text.contains("\"") ? "\"" : "'";
-    return text.replace("\\", "\\\\")
-        .replace(quote, "\\" + quote)
-        .codePoints()
-        .mapToObj(each -> isPrintable(each) ? Character.toString(each) : escaped(each))
-        .collect(Collectors.joining("", quote, quote));
+  private StringBuilder write(Object value, int depth) {
+    switch (value) {
+      case String text -> quote(text);
+      case List<?> items -> items("[", items, depth, "]");
+      case Map<?, ?> entries ->
+          items(
+              "{", (sorted ? new TreeMap<>(scope.paid(entries)) : entries).entrySet(), depth, "}");
+      case Map.Entry<?, ?> entry -> {
+        quote(Values.string(entry.getKey()));
+        add(colon);
+        write(entry.getValue(), depth);
+      }
+      case Double number -> add(real(number));
+      case Number number -> add(number.toString());
+      case Boolean flag -> add(!repr ? flag.toString() : flag ? "True" : "False");
+      default -> {
+        if (!value.equals(Values.NONE)) {
+          throw new TemplateException("it writes a value that is no data");
+        }
+        add(repr ? "None" : "null");
+      }
+    }
+    return out;
   }
 
-  /** Python escapes what cannot be seen, and every space but the ordinary one. */
-  private static boolean isPrintable(int character) {
+  private void items(String open, Iterable<?> items, int depth, String close) {
+    add(open);
+    boolean any = false;
+    for (Object item : items) {
+      add(any ? comma : "");
+      breakLine(depth + 1);
+      var _ = scope.value(_ -> write(item, depth + 1));
+      any = true;
+    }
+    if (any) {
+      breakLine(depth);
+    }
+    add(close);
+  }
+
+  private void breakLine(int depth) {
+    if (indent != null) {
+      add("\n");
+      for (int level = 0; level < depth; level++) {
+        add(indent);
+      }
+    }
+  }
+
+  private void add(String text) {
+    out.append(scope.paid(text));
+  }
+
+  private void quote(String text) {
+    char quote = repr && !(text.contains("'") && !text.contains("\"")) ? '\'' : '"';
+    String known = repr ? "\n\r\t" : "\n\r\t\b\f";
+    out.append(quote);
+    for (int at = 0, end = scope.paid(text).length(); at < end; ) {
+      int each = repr ? text.codePointAt(at) : text.charAt(at);
+      at += Character.charCount(each);
+      if (each == quote || each == '\\') {
+        add("\\" + (char) each);
+      } else if (each >= ' ' && (each < 0x7f || standsForItself(each))) {
+        out.appendCodePoint(each);
+      } else if (known.indexOf(each) >= 0) {
+        add("\\" + "nrtbf".charAt(known.indexOf(each)));
+      } else {
+        int digits = each > 0xffff ? 8 : repr && each < 0x100 ? 2 : 4;
+        add("\\" + "xuU".charAt(digits / 4) + HexFormat.of().toHexDigits(each, digits));
+      }
+    }
+    out.append(quote);
+  }
+
+  /** {@code repr} escapes what cannot be seen, and every space but the ordinary one. */
+  private boolean standsForItself(int character) {
+    if (character == Template.UNESCAPED || !repr) {
+      return character == Template.UNESCAPED || !ascii;
+    }
+    scope.spend(1);
     String text = Character.toString(character);
-    return character == ' ' || (!Character.isSpaceChar(character) && OneLine.of(text).equals(text));
-  }
-
-  private static String escaped(int character) {
-    int known = "\n\r\t".indexOf(character);
-    return known >= 0
-        ? "\\" + "nrt".charAt(known)
-        : character < 0x100
-            ? "\\x%02x".formatted(character)
-            : character < 0x10000 ? "\\u%04x".formatted(character) : "\\U%08x".formatted(character);
+    return !Character.isSpaceChar(character) && OneLine.of(text).equals(text);
   }
 
   private static String real(double value) {

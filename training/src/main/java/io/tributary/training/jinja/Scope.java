@@ -1,15 +1,17 @@
 package io.tributary.training.jinja;
 
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The variables of a block, and what all blocks of one rendering share. */
+/** The variables of a block, and the bounds that all blocks of one rendering share. */
 final class Scope {
-  /** In steps, characters and items. */
-  private static final long MAX_WORK = 5_000_000;
+  /** A step is one evaluation, one item or so many characters. So steps bound the memory too. */
+  static final int CHARACTERS_A_STEP = 4;
+
+  /** For a value that is an object of its own, such as an entry of a dictionary. */
+  static final int STEPS_AN_OBJECT = 8;
 
   private static final int MAX_DEPTH = 400;
 
@@ -18,23 +20,20 @@ final class Scope {
   private final Rendering rendering;
 
   private static final class Rendering {
-    final BiConsumer<String, String> searches;
-    long work;
+    long stepsLeft;
     int depth;
-
-    Rendering(BiConsumer<String, String> searches) {
-      this.searches = searches;
-    }
   }
 
-  Scope(BiConsumer<String, String> searches) {
+  Scope(long maxSteps) {
     this.outer = null;
-    this.rendering = new Rendering(searches);
+    this.rendering = new Rendering();
+    rendering.stepsLeft = maxSteps;
   }
 
   Scope(Scope outer) {
     this.outer = outer;
     this.rendering = outer.rendering;
+    spend(STEPS_AN_OBJECT); // a macro may keep its scope alive
   }
 
   Object get(String name) {
@@ -43,6 +42,7 @@ final class Scope {
   }
 
   void set(String name, Object value) {
+    spend(STEPS_AN_OBJECT);
     variables.put(name, value);
   }
 
@@ -51,28 +51,35 @@ final class Scope {
     if (++rendering.depth > MAX_DEPTH) {
       throw new TemplateException("it recurses more than " + MAX_DEPTH + " deep");
     }
+    spend(1);
     Object value = expression.evaluate(this);
     rendering.depth--;
-    spend(
-        1L
-            + (value instanceof String text
-                ? text.length()
-                : value instanceof List<?> list ? list.size() : 0));
     return value;
   }
 
-  void spend(long work) {
-    rendering.work += work;
-    if (rendering.work > MAX_WORK) {
-      throw new TemplateException("it takes more than " + MAX_WORK + " steps");
+  void spend(long steps) {
+    rendering.stepsLeft -= steps;
+    if (rendering.stepsLeft < 0) {
+      throw new TemplateException("it takes too many steps");
     }
   }
 
-  /** Reports that the template looks for something in a text, and returns what. */
+  /** Pays for reading or copying a value, but not for its parts. */
+  <T> T paid(T value) {
+    spend(
+        switch (value) {
+          case String text -> 1 + text.length() / CHARACTERS_A_STEP;
+          case Collection<?> items -> items.size();
+          case Map<?, ?> entries -> (long) STEPS_AN_OBJECT * entries.size();
+          default -> 0;
+        });
+    return value;
+  }
+
+  /** Pays for a search in a text at its worst, and returns what is sought. */
   String sought(String text, Object part) {
     String sought = Values.string(part);
     spend((long) text.length() * sought.length() / Long.SIZE);
-    rendering.searches.accept(text, sought);
     return sought;
   }
 }

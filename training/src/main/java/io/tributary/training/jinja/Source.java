@@ -31,11 +31,11 @@ final class Source {
     if (found && tag.group().endsWith("-")) {
       return literal.stripTrailing();
     }
-    int line = text.lastIndexOf('\n', at - 1) + 1;
+    int line = from + literal.lastIndexOf('\n') + 1;
     boolean indentsBlock =
         found
             && tag.group().matches("\\{[%#]")
-            && line >= from
+            && (line == 0 || text.charAt(line - 1) == '\n')
             && text.substring(line, at).isBlank();
     return indentsBlock ? text.substring(from, line) : literal;
   }
@@ -117,8 +117,15 @@ final class Source {
   }
 
   String name() {
-    if (!peek().matches("[A-Za-z_]\\w*")) {
+    if (!peek().matches("[A-Za-z_]\\w{0,99}")) {
       throw expected("a name");
+    }
+    return next();
+  }
+
+  String digits() {
+    if (!peek().matches("\\d{1,18}")) {
+      throw expected("a digit");
     }
     return next();
   }
@@ -138,16 +145,16 @@ final class Source {
 
   private String escape() {
     char letter = text.charAt(at++);
-    int known = "ntr\\'\"".indexOf(letter);
+    int known = "ntrbf\\'\"".indexOf(letter);
     if (known >= 0) {
-      return "\n\t\r\\'\"".substring(known, known + 1);
+      return "\n\t\r\b\f\\'\"".substring(known, known + 1);
     }
-    String digits = text.substring(at, Math.min(text.length(), at + 4));
-    if (letter == 'u' && digits.matches("\\p{XDigit}{4}")) {
+    String digits = text.substring(at, Math.min(text.length(), at + (letter == 'x' ? 2 : 4)));
+    if ((letter + digits).matches("u\\p{XDigit}{4}|x\\p{XDigit}{2}")) {
       at += digits.length();
       return Character.toString(Integer.parseInt(digits, 16));
     }
-    if ("abfvxuUN01234567".indexOf(letter) >= 0) {
+    if ("avxuUN01234567".indexOf(letter) >= 0) {
       throw TemplateException.unsupported("the escape \\" + letter);
     }
     return letter == '\n' ? "" : "\\" + letter;

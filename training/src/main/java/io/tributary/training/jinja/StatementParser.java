@@ -41,7 +41,9 @@ final class StatementParser {
     List<Statement> all = new ArrayList<>();
     while (true) {
       String literal = in.literal();
-      all.add(printing(scope -> literal));
+      if (!literal.isEmpty()) {
+        all.add(printing(scope -> literal));
+      }
       char tag = in.open();
       if (tag == 0 && !ends.isEmpty()) {
         throw in.expected(ends.get(0));
@@ -71,7 +73,7 @@ final class StatementParser {
 
   private static Statement printing(Expression value) {
     return (scope, out) -> {
-      out.append(Values.printed(scope.value(value)));
+      out.append(scope.paid(Values.printed(scope.value(value), scope)));
       return Flow.NEXT;
     };
   }
@@ -117,45 +119,35 @@ final class StatementParser {
     List<String> names = new ArrayList<>();
     expressions.separated("in", () -> names.add(in.name()));
     Expression source = expressions.or();
-    Expression condition = in.take("if") ? expressions.expression() : scope -> true;
-    Statement body = body("endfor");
+    Expression condition = in.take("if") ? expressions.expression() : null;
+    in.close("%}");
+    Statement body = until(List.of("endfor", "else"));
+    Statement otherwise = in.next().equals("else") ? body("endfor") : (scope, out) -> Flow.NEXT;
     return (scope, out) -> {
+      List<?> all = Values.items(scope.value(source), scope);
       List<?> items =
-          Values.items(scope.value(source)).stream()
-              .filter(item -> Values.truth(bound(scope, names, item).value(condition)))
-              .toList();
+          condition == null
+              ? all
+              : all.stream()
+                  .filter(item -> Values.truth(bound(scope, names, item).value(condition)))
+                  .toList();
       for (int i = 0; i < items.size(); i++) {
         Scope inner = bound(scope, names, items.get(i));
-        inner.set("loop", position(items, i));
+        inner.set("loop", new Values.Loop(items, i));
         if (body.run(inner, out) == Flow.BREAK) {
           break;
         }
       }
-      return Flow.NEXT;
+      return items.isEmpty() ? otherwise.run(scope, out) : Flow.NEXT;
     };
   }
 
   private static Scope bound(Scope outer, List<String> names, Object item) {
     Scope inner = new Scope(outer);
-    inner.spend(names.size());
     for (int i = 0; i < names.size(); i++) {
-      inner.set(names.get(i), names.size() == 1 ? item : Values.member(item, i));
+      inner.set(names.get(i), names.size() == 1 ? item : Values.member(item, i, inner));
     }
     return inner;
-  }
-
-  private static Map<String, Object> position(List<?> items, int i) {
-    int left = items.size() - i;
-    return Map.ofEntries(
-        Map.entry("index0", i),
-        Map.entry("index", i + 1),
-        Map.entry("revindex0", left - 1),
-        Map.entry("revindex", left),
-        Map.entry("first", i == 0),
-        Map.entry("last", left == 1),
-        Map.entry("length", items.size()),
-        Map.entry("previtem", i == 0 ? Values.UNDEFINED : items.get(i - 1)),
-        Map.entry("nextitem", Values.member(items, i + 1)));
   }
 
   private Statement assignment() {
@@ -166,6 +158,7 @@ final class StatementParser {
       if (field.isEmpty()) {
         scope.set(name, scope.value(value));
       } else if (scope.get(name) instanceof Values.Namespace space) {
+        scope.spend(Scope.STEPS_AN_OBJECT);
         space.fields.put(field, scope.value(value));
       } else {
         throw new TemplateException("it assigns to " + name + ", which is no namespace");
@@ -189,7 +182,7 @@ final class StatementParser {
                 in.name(), in.take("=") ? expressions.expression() : scope -> Values.UNDEFINED));
     Statement body = body("endmacro");
     return (scope, out) -> {
-      scope.set(name, (Arguments.Callee) given -> body.output(called(scope, defaults, given)));
+      scope.set(name, (Arguments.Callee) (given, _) -> body.output(called(scope, defaults, given)));
       return Flow.NEXT;
     };
   }

@@ -2,7 +2,6 @@ package io.tributary.training.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
@@ -96,7 +95,7 @@ public final class JobChanges {
       return JobFiles.imported(job, Path.of(""));
     }
     try {
-      return BaseImport.of(Kinds.with(base, "chat-format", null), job.classes(), job.head());
+      return BaseImport.of(base.withoutChat(), job.classes(), job.head());
     } catch (IOException e) {
       throw UserErrorException.failed(
           "the base model %s cannot be read (%s): check its disk".formatted(base, OneLine.of(e)),

@@ -1,20 +1,17 @@
 package io.tributary.training.jobs;
 
 import io.tributary.common.model.BaseModel;
-import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.stated.Pretrained;
 import io.tributary.common.stated.UnresolvedJob;
+import io.tributary.training.chat.ChatFormats;
 import io.tributary.training.pretrained.ChatFiles;
 import io.tributary.training.pretrained.UnlearnedTokens;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reads which tokens a job may train: those that it names, and those of the chat format that the
@@ -36,23 +33,14 @@ final class TrainedTokens {
     return new Pretrained.Tokens(
         model.head().kind() == HeadRules.Kind.CAUSAL_LM
             && ChatFiles.of(model.base()).tokenizer().addsBeginToken(),
-        model.base().chatFormat() == null
+        !model.base().chats()
             ? Map.of()
             : UNLEARNED.computeIfAbsent(model.base(), any -> unlearned(model)),
         named);
   }
 
   private static Map<Integer, String> unlearned(TransformerConfig model) {
-    ChatFormat format = model.base().chatFormat();
-    String written =
-        Stream.of(format.system(), format.user(), format.assistant())
-            .filter(Objects::nonNull)
-            .map(turn -> turn.before() + turn.after())
-            .collect(
-                Collectors.joining(
-                    "",
-                    format.begin(),
-                    format.reasoning() || format.thinking() != null ? "<think></think>" : ""));
+    String written = ChatFormats.markup(model.base());
     Map<Integer, String> added = new TreeMap<>(ChatFiles.of(model.base()).tokenizer().added());
     added
         .entrySet()

@@ -108,6 +108,7 @@ public final class BaseSource {
         null,
         null,
         null,
+        null,
         vision);
   }
 

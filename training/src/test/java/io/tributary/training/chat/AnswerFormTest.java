@@ -33,6 +33,13 @@ class AnswerFormTest {
   private static final String TAGGED = "<tool_call>\n" + CALL + "\n</tool_call>";
   private static final String THOUGHT = "<think>\nA <tool_call> then.\n</think>\n\n";
 
+  private static AnswerForm form(
+      ChatFormat format, boolean thinks, List<Tool> tools, AnswerRules rules) {
+    ChatSyntax syntax = ChatFormats.syntax(format, List.of("<end>"));
+    String prompt = syntax.template().prompt(List.of(Probes.QUESTION), thinks);
+    return new AnswerForm(syntax.notation(), prompt, thinks, tools, rules);
+  }
+
   private static void check(
       AnswerForm form, String answer, String thought, String text, int calls) {
     assertThat(form.grammar().map(grammar -> grammar.matches(answer)).orElse(true)).isTrue();
@@ -62,44 +69,33 @@ class AnswerFormTest {
   void aModelMayThinkBeforeAnyAnswer() {
     String thought = "A <tool_call> then.";
     for (AnswerRules rules : List.of(FREE, FREE.requiringCall(), JSON)) {
-      check(new AnswerForm(MARKED, true, TOOLS, rules), THOUGHT + TAGGED, thought, "", 1);
-      check(
-          new AnswerForm(OPENED, true, TOOLS, rules),
-          THOUGHT.substring(8) + TAGGED,
-          thought,
-          "",
-          1);
-      check(new AnswerForm(BARE, true, TOOLS, rules), THOUGHT + CALL, thought, "", 1);
+      check(form(MARKED, true, TOOLS, rules), THOUGHT + TAGGED, thought, "", 1);
+      check(form(OPENED, true, TOOLS, rules), THOUGHT.substring(8) + TAGGED, thought, "", 1);
+      check(form(BARE, true, TOOLS, rules), THOUGHT + CALL, thought, "", 1);
     }
-    check(new AnswerForm(MARKED, true, List.of(), FREE), THOUGHT + "Yes. ", thought, "Yes. ", 0);
-    check(
-        new AnswerForm(MARKED, true, List.of(), JSON), THOUGHT + ARGUMENTS, thought, ARGUMENTS, 0);
+    check(form(MARKED, true, List.of(), FREE), THOUGHT + "Yes. ", thought, "Yes. ", 0);
+    check(form(MARKED, true, List.of(), JSON), THOUGHT + ARGUMENTS, thought, ARGUMENTS, 0);
   }
 
   @Test
   void marksWithinJsonAreText() {
     for (AnswerRules rules : List.of(FREE, FREE.requiringCall(), JSON)) {
-      check(new AnswerForm(MARKED, true, TOOLS, rules), TAGGED + "\n" + TAGGED, "", "", 2);
+      check(form(MARKED, true, TOOLS, rules), TAGGED + "\n" + TAGGED, "", "", 2);
     }
-    check(new AnswerForm(MARKED, true, TOOLS, JSON), ARGUMENTS, "", ARGUMENTS, 0);
-    check(
-        new AnswerForm(BARE, false, TOOLS, JSON),
-        "{\"name\": \"get\"}",
-        "",
-        "{\"name\": \"get\"}",
-        0);
+    check(form(MARKED, true, TOOLS, JSON), ARGUMENTS, "", ARGUMENTS, 0);
+    check(form(BARE, false, TOOLS, JSON), "{\"name\": \"get\"}", "", "{\"name\": \"get\"}", 0);
   }
 
   @Test
   void textMayStandAroundCalls() {
-    AnswerForm form = new AnswerForm(MARKED, false, TOOLS, FREE);
+    AnswerForm form = form(MARKED, false, TOOLS, FREE);
     check(form, " Well. " + TAGGED + " So <", "", "Well.  So <", 1);
     check(form, "<thin ice", "", "<thin ice", 0);
   }
 
   @Test
   void aCutCallLeavesNoMarkup() {
-    AnswerForm form = new AnswerForm(MARKED, false, TOOLS, FREE);
+    AnswerForm form = form(MARKED, false, TOOLS, FREE);
     for (int end = 0; end < TAGGED.length(); end++) {
       assertThat(form.read("Well. " + TAGGED.substring(0, end), false).content())
           .isEqualTo("Well.");
@@ -109,7 +105,7 @@ class AnswerFormTest {
   @Test
   void aRequiredCallIsOneThatCanBeRead() {
     Grammar marked =
-        new AnswerForm(MARKED, false, TOOLS, FREE.requiringCall().withOnly(Set.of("get")))
+        form(MARKED, false, TOOLS, FREE.requiringCall().withOnly(Set.of("get")))
             .grammar()
             .orElseThrow();
     assertThat(
@@ -120,20 +116,20 @@ class AnswerFormTest {
                 "<tool_call>{\"name\": \"p",
                 "<tool_call>{\"name\": \"g\\"))
         .noneMatch(text -> marked.after(text).fits());
-    Grammar bare = new AnswerForm(BARE, false, TOOLS, FREE.requiringCall()).grammar().orElseThrow();
+    Grammar bare = form(BARE, false, TOOLS, FREE.requiringCall()).grammar().orElseThrow();
     assertThat(bare.after("{ ").fits()).isFalse();
   }
 
   @Test
   void aFinishedAnswerMayHaveALineBreakButNoLongRunOfSpaces() {
-    Grammar grammar = new AnswerForm(MARKED, false, TOOLS, JSON).grammar().orElseThrow();
+    Grammar grammar = form(MARKED, false, TOOLS, JSON).grammar().orElseThrow();
     assertThat(List.of("{}\r\n", TAGGED + "\n")).allMatch(grammar::matches);
     assertThat(grammar.after("{}   ").fits()).isFalse();
   }
 
   @Test
   void aThoughtThatIsCutIsAllThought() {
-    Reply cut = new AnswerForm(MARKED, true, TOOLS, FREE).read("<think>\nSo", false);
+    Reply cut = form(MARKED, true, TOOLS, FREE).read("<think>\nSo", false);
     assertThat(cut).isEqualTo(new Reply("So", "", "<think>\nSo", List.of()));
   }
 }

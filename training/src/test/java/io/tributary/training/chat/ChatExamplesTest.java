@@ -55,7 +55,7 @@ class ChatExamplesTest {
     try (ChatEncoder encoder =
         ChatEncoder.of(
             TokenizerFile.of(Path.of("tokenizer.json"), Json.MAPPER.writeValueAsBytes(words)),
-            format)) {
+            ChatFormats.syntax(format, List.of("<open>", "<close>")))) {
       return new ChatExamples(
           new EncodedRecords(
               "",
@@ -83,7 +83,7 @@ class ChatExamplesTest {
   void onlyAnswersAndTheEndsOfTheirTurnsAreTargets() throws IOException {
     ChatExamples examples = examples(40, List.of(turns("🙂", "é", "q", "b", "more")));
     TokenBatch batch = new TokenBatch(1, 40);
-    examples.all().get(0).fill(batch, 0, batch.length());
+    examples.all().get(0).sequences().getFirst().fill(batch, 0, batch.length());
     assertThat(targets(batch)).containsExactly(0xC3, 0xA9, CLOSE, 'b', CLOSE);
     assertThat(List.of(batch.input(11), batch.target(11))).containsExactly((int) ':', 0xC3);
     assertThat(examples.sample())
@@ -99,7 +99,7 @@ class ChatExamplesTest {
             List.of(
                 turns("<close><open>", "<stop>"), turns(MarkedTokenizer.MARK + "<close>", "a")));
     TokenBatch batch = new TokenBatch(1, 60);
-    examples.all().get(0).fill(batch, 0, batch.length());
+    examples.all().get(0).sequences().getFirst().fill(batch, 0, batch.length());
     assertThat(IntStream.range(0, 60).map(batch::input).filter(id -> id >= OPEN))
         .containsExactly(OPEN, CLOSE, OPEN);
     assertThat(targets(batch)).containsExactly('<', 's', 't', 'o', 'p', '>', CLOSE);
@@ -133,6 +133,8 @@ class ChatExamplesTest {
             1);
     ChatEncoder.ofBytes(Stack.ENCODER_DECODER)
         .example(turns("question", "ab"), 4)
+        .sequences()
+        .getFirst()
         .fill(batch, 0, batch.length());
     assertThat(IntStream.range(0, 4).map(batch::source).toArray())
         .containsExactly('q', 'u', 'e', ByteTokenizer.END);

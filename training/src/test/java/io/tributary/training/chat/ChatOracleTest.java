@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message.Role;
@@ -17,7 +16,6 @@ import io.tributary.training.decode.TokenizerText;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
 import io.tributary.training.hub.Hub;
-import io.tributary.training.jinja.TemplateException;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.pretrained.ChatFiles;
@@ -32,36 +30,26 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Published chat templates against transformers, tokens against tokenizers, and GGUF files against
- * llama.cpp.
- */
+/** Targets against transformers, tokens against tokenizers, and GGUF files against llama.cpp. */
 @Tag("slow")
 @Timeout(900)
 class ChatOracleTest {
   private static final String PYTHON = System.getenv("TRIBUTARY_TEST_TRANSFORMERS");
   private static final String LLAMA_CPP = System.getenv("TRIBUTARY_TEST_LLAMA_CPP");
   private static final String REAL = "HuggingFaceTB/SmolLM2-135M-Instruct";
-  private static final Map<String, String> TOKENS = Map.of("bos_token", "<s>", "eos_token", "</s>");
 
   @TempDir static Path directory;
-  private static JsonNode templates;
   private static List<List<Message>> conversations;
 
   @BeforeAll
@@ -77,7 +65,6 @@ class ChatOracleTest {
     String said = new String(python.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(python.waitFor()).as("%s", said).isZero();
     JsonNode cases = Json.MAPPER.readTree(directory.resolve("cases.json").toFile());
-    templates = cases.get("templates");
     conversations =
         cases
             .get("conversations")
@@ -93,97 +80,6 @@ class ChatOracleTest {
             .toList();
   }
 
-  @Test
-  void everyTemplateIsReproducedExactlyOrRefused() {
-    SoftAssertions softly = new SoftAssertions();
-    Map<String, ChatFormat> derived = new TreeMap<>();
-    templates.forEachEntry((name, expected) -> {
-      try {
-        derived.put(name, FormatDerivation.of(expected.get("template").asText(), TOKENS));
-      } catch (TemplateException e) {
-        System.out.println(name + " is refused: " + e.getMessage());
-      }
-    });
-    System.out.println(
-        derived.size() + " of " + templates.size() + " are reproduced: " + derived.keySet());
-    derived.forEach((name, format) -> {
-      if (format.thinking() != null) {
-        compareThinking(softly, name, format);
-        return;
-      }
-      TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
-      for (int i : written(format)) {
-        List<Message> messages = conversations.get(i);
-        softly
-            .assertThat(ChatText.of(format, messages).text())
-            .as("%s %d", name, i)
-            .isEqualTo(templates.get(name).get("texts").get(i).asText())
-            .isEqualTo(exported.text(messages));
-        if (messages.get(messages.size() - 1).role() == Role.USER) {
-          softly
-              .assertThat(ChatText.prompt(format, messages, false).text())
-              .as("%s %d", name, i)
-              .isEqualTo(
-                  templates
-                      .get(name)
-                      .get(format.reasoning() ? "unthinking" : "prompts")
-                      .get(i)
-                      .asText())
-              .isEqualTo(exported.prompt(messages, false));
-        }
-      }
-    });
-    softly.assertAll();
-    assertThat(derived).containsKeys("gemma", "mistral_v3", "phi3", "llama3");
-    for (String name :
-        List.of(
-            "smollm2",
-            "llama3_2",
-            "qwen2_5",
-            "qwen3",
-            "gemma3",
-            "mistral",
-            "smollm3",
-            "granite",
-            "deepseek_r1_distill",
-            "qwen3_thinking_2507")) {
-      assertThat(derived.get(name).system()).as(name).isNotNull();
-      assertThat(derived.get(name).assistant().reserved()).as(name).isEmpty();
-    }
-  }
-
-  private static void compareThinking(SoftAssertions softly, String name, ChatFormat format) {
-    JsonNode expected = templates.get(name);
-    TemplateProbes exported = new TemplateProbes(FormatTemplate.of(format), Map.of());
-    Predicate<Message> thought =
-        message -> message.role() == Role.ASSISTANT && message.content().contains("</think>");
-    for (int i : written(format)) {
-      List<Message> messages = conversations.get(i);
-      Message last = messages.get(messages.size() - 1);
-      var text =
-          softly
-              .assertThat(ChatText.of(format, messages).text())
-              .as("%s %d", name, i)
-              .isEqualTo(exported.text(messages));
-      if (thought.test(last) && format.thinking().earlier() != ChatFormat.Earlier.KEPT) {
-        text.contains(last.content());
-      } else {
-        text.isEqualTo(
-            expected
-                .get(messages.stream().anyMatch(thought) ? "texts" : "texts at once")
-                .get(i)
-                .asText());
-      }
-      if (last.role() == Role.USER) {
-        softly
-            .assertThat(ChatText.prompt(format, messages, true).text())
-            .as("%s %d", name, i)
-            .isEqualTo(expected.get("thinking").get(i).asText())
-            .isEqualTo(exported.with("think", true).prompt(messages, false));
-      }
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"smollm3", "deepseek_r1_distill", "qwen3_thinking_2507"})
   void aReasoningModelHasTheTokensAndTargetsOfTransformers(String name) throws IOException {
@@ -192,7 +88,7 @@ class ChatOracleTest {
     try (ChatEncoder encoder = ChatEncoder.toTalk(model(name, ""), directory)) {
       cases.forEachEntry((answer, expected) -> {
         Message question = Message.of(Role.USER, "Why?");
-        ChatTokens ours = encoder.written(List.of(question, Message.of(Role.ASSISTANT, answer)));
+        ChatTokens ours = written(encoder, List.of(question, Message.of(Role.ASSISTANT, answer)));
         assertThat(Json.of(ours.ids())).isEqualTo(expected.get("input_ids").toString());
         // Their mask goes on behind the end of the turn, and may cover an empty think block.
         int first =
@@ -209,10 +105,8 @@ class ChatOracleTest {
     }
   }
 
-  private static int[] written(ChatFormat format) {
-    return IntStream.range(0, conversations.size())
-        .filter(i -> ChatText.objection(format, conversations.get(i)).isEmpty())
-        .toArray();
+  private static ChatTokens written(ChatEncoder encoder, List<Message> messages) {
+    return encoder.written(new Beginning(messages, true), 4096).getLast();
   }
 
   @ParameterizedTest
@@ -230,14 +124,20 @@ class ChatOracleTest {
       })
   void idsAreThoseOfTheTokenizersFileAndTypedSpecialTokensStayText(String name) throws IOException {
     TransformerConfig model = model(name.equals("real") ? REAL : name, "");
-    ChatFormat format = model.base().chatFormat();
     JsonNode expected = Json.MAPPER.readTree(directory.resolve(name + ".json").toFile());
+    ChatFiles files = ChatFiles.of(model.base());
     try (ChatEncoder encoder = ChatEncoder.toTalk(model, directory);
         MarkedTokenizer words =
-            new RenamedTokenizer(ChatFiles.of(model.base()).tokenizer(), format)) {
-      assertThat(written(format)).hasSizeGreaterThan(conversations.size() / 2);
-      for (int i : written(format)) {
-        assertThat(Json.of(encoder.written(conversations.get(i)).ids()))
+            new RenamedTokenizer(files.tokenizer(), ChatFormats.syntax(null, files))) {
+      int[] written =
+          IntStream.range(0, conversations.size())
+              .filter(i -> expected.get("ids").get(i).isArray())
+              .toArray();
+      assertThat(written).hasSizeGreaterThan(conversations.size() / 2);
+      for (int i : written) {
+        List<Message> unlearned =
+            conversations.get(i).stream().map(each -> each.learnedIf(false)).toList();
+        assertThat(Json.of(written(encoder, unlearned).ids()))
             .as("%s", conversations.get(i))
             .isEqualTo(expected.get("ids").get(i).toString());
       }

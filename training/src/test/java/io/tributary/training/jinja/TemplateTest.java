@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TemplateTest {
   private static String render(String template) {
-    return new Template(template).render(Map.of("xs", List.of("a", "b", "c")), (text, part) -> {});
+    return new Template(template).render(Map.of("xs", List.of("a", "b", "c")), 0);
   }
 
   @ParameterizedTest
@@ -37,6 +37,10 @@ class TemplateTest {
 {% macro m(a, b='!') %}{{ a }}{{ b }}{% endmacro %}{{ m(1) }}{{ m(2, b='?') }} => 1!2?
 {{ {'k': {'j': '}}'}}.k.get('j') }}{{ 'a,b,'.split(',') | length }} => }}3
 {% if false %}{{ xs | unknown }}{% endif %}ok => ok
+{% for k, v in {'b': 1, 'A': none} | dictsort %}{{ k }}{{ v }}{% else %}-{% endfor %}{% for x in [] %}{% else %}!{% endfor %} => ANoneb1!
+{{ [1.5, true, {'a': "it's"}] }} {{ {'b': 1, 'a': 'é'} | tojson(sort_keys=true, ensure_ascii=true) }} => [1.5, True, {'a': "it's"}] {"a": "\\u00e9", "b": 1}
+{{ xs | map('upper') | reject('in', ['B']) | join }}{{ 'a-b-c'.split('-', 1)[1] }}{{ 3 / 2 }}{{ '07' | int }} => ACb-c1.57
+{{ dict({'a': 1}, **{'b': 2}) }}{{ 0 is sameas false }}{{ [2, 1, 2] | unique | sort | list }} => {'a': 1, 'b': 2}False[1, 2]
 """)
   void expressionsMeanWhatTheyDoInPython(String template, String expected) {
     assertThat(render(template)).isEqualTo(expected);
@@ -58,6 +62,12 @@ class TemplateTest {
         "{% set s = namespace(t='a') %}{% for i in range(99) %}{% set s.t = s.t + s.t %}{% endfor %}",
         "{% set s = namespace(t=[]) %}{% for i in range(99) %}{% set s.t = [s.t, s.t] %}{% endfor %}{{ s.t == s.t }}",
         "{{ range(999999999) }}",
+        "{{ 'ab' * 999999999 }}",
+        "{{ ('a' * 9999999).split('a') }}",
+        "{{ [[[1]]] | tojson(indent=999999999) }}",
+        "{% set s = namespace(t=[]) %}{% for i in range(9999) %}{% set s.t = [s.t] %}{% endfor %}{{ s.t }}",
+        "{% set s = namespace(t=[]) %}{% for i in range(99) %}{% set s.t = [s.t, s.t] %}{% endfor %}{{ s.t | tojson }}",
+        "{% set s = namespace() %}{% set s.s = s %}{{ s }}",
         "{{ 'a'.getClass() }}",
         "{% include 'file' %}",
         "{{ 1 // 0 }}"

@@ -26,6 +26,11 @@ public final class ChatColumnNames {
   static final Map<String, String> PREFERENCES =
       Map.of("chosen", "rejected", "preferred_output", "non_preferred_output");
 
+  static final String REQUEST = "request";
+
+  /** The prompt and the answer of a gateway's log, and of xLAM, which also has tools. */
+  static final Map<String, String> LOGGED = Map.of(REQUEST, "response", "query", "answers");
+
   private static final List<String> CONTEXTS = List.of("input", "context");
 
   private static final List<String> SYSTEMS = List.of("system", "system_prompt");
@@ -39,7 +44,12 @@ public final class ChatColumnNames {
     Vocabulary known = Vocabulary.ofNames(names);
     Function<List<String>, @Nullable String> first =
         usual -> usual.stream().filter(known::contains).findFirst().orElse(null);
-    String ofSystem = stated.system() != null ? stated.system() : first.apply(SYSTEMS);
+    boolean hasInstructions = // as in OpenAI's Responses API
+        known.contains("instructions") && "input".equals(first.apply(PROMPTS));
+    String ofSystem =
+        stated.system() != null
+            ? stated.system()
+            : hasInstructions ? "instructions" : first.apply(SYSTEMS);
     if (stated.messages() != null || stated.prompt() != null) {
       return Optional.of(
           new ChatColumns(stated.messages(), stated.prompt(), stated.completion(), ofSystem));
@@ -59,7 +69,18 @@ public final class ChatColumnNames {
     if (list != null) {
       return Optional.of(new ChatColumns(list, null, null, ofSystem));
     }
-    if (first.apply(PROMPTS) == null || (completion == null && chosen == null)) {
+    if (first.apply(PROMPTS) == null) {
+      return LOGGED.entrySet().stream()
+          .filter(pair -> known.contains(pair.getKey()) && known.contains(pair.getValue()))
+          .filter(pair -> pair.getKey().equals(REQUEST) || known.contains("tools"))
+          .min(Map.Entry.comparingByKey())
+          .map(pair ->
+              new ChatColumns(
+                  null,
+                  List.of(pair.getKey()),
+                  known.contains(COMPLETIONS.getFirst()) ? COMPLETIONS.getFirst() : pair.getValue(),
+                  ofSystem));
+    } else if (completion == null && chosen == null) {
       return Optional.empty();
     }
     List<String> parts =

@@ -1,6 +1,7 @@
 package io.tributary.client.data.conversations;
 
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.DataFormat;
 import io.tributary.client.data.DataLimits;
@@ -20,6 +21,7 @@ import io.tributary.client.data.formats.BinaryTables;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.training.chat.ToolCall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -115,6 +117,7 @@ public final class ConversationFiles {
           && Stream.of(
                   ChatColumnNames.LISTS,
                   ChatColumnNames.PROMPTS,
+                  ChatColumnNames.LOGGED.keySet(),
                   ChatColumnNames.PREFERENCES.values())
               .flatMap(Collection::stream)
               .noneMatch(head::contains)) {
@@ -186,16 +189,26 @@ public final class ConversationFiles {
     if (columns.messages() != null) {
       return JSON_ARRAY.matcher(first.cell()).lookingAt();
     }
+    JsonRows.Value answer = JsonRows.value(row, columns.completion());
+    if (columns.prompt().contains(ChatColumnNames.REQUEST)) {
+      return Exchanges.isRequest(Exchanges.body(json(first)));
+    } else if (answer != null
+        && (json(answer).path(0).has("arguments") || TurnReader.isOne(json(answer).path(0)))) {
+      return true;
+    }
     boolean telling =
         columns.completion().equals("completion") || columns.prompt().contains("instruction");
     if (others <= 1) {
       return isProse(first) || (telling && !Numeral.of(first.cell().strip()).isNumber());
     }
-    JsonRows.Value answer = JsonRows.value(row, columns.completion());
     return telling
         && isProse(first)
         && answer != null
         && !Numeral.of(answer.cell().strip()).isNumber();
+  }
+
+  private static JsonNode json(JsonRows.Value value) {
+    return value.tree() != null ? value.tree() : ToolCall.parsed(value.cell());
   }
 
   private static boolean isProse(JsonRows.Value value) {
@@ -301,9 +314,11 @@ public final class ConversationFiles {
                 List.copyOf(ChatColumnNames.PREFERENCES.keySet()),
                 List.copyOf(ChatColumnNames.PREFERENCES.values()),
                 ChatColumnNames.names(stated),
-                ToolFields.COLUMNS,
+                List.copyOf(ChatColumnNames.LOGGED.keySet()),
+                List.copyOf(ChatColumnNames.LOGGED.values()),
+                ConversationRow.TOOL_COLUMNS,
                 ConversationRow.UNSUPPORTED,
-                ConversationRow.MEDIA)
+                TurnReader.MEDIA)
             .flatMap(List::stream)
             .toList();
     if (rows.objectsWithLists(file, lists, sink)) {

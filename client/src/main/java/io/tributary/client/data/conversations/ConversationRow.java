@@ -1,12 +1,14 @@
 package io.tributary.client.data.conversations;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static io.tributary.client.data.conversations.TurnReader.MEDIA;
+import static io.tributary.client.data.conversations.TurnReader.VERDICTS;
+
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.cells.Vocabulary;
+import io.tributary.client.data.conversations.Turn.Place;
 import io.tributary.client.data.files.BadTextException;
 import io.tributary.client.data.files.DataErrors;
 import io.tributary.client.data.files.JsonRows;
@@ -26,35 +28,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the messages of one row, whatever shape it has. */
 public final class ConversationRow {
-  private static final Map<String, Role> ROLES =
-      Stream.of(
-              Map.entry(Role.SYSTEM, "system developer"),
-              Map.entry(Role.USER, "user human"),
-              Map.entry(Role.ASSISTANT, "assistant gpt model " + ToolFields.CALL_ROLE),
-              Map.entry(Role.TOOL, "tool function observation ipython"))
-          .flatMap(role ->
-              Stream.of(role.getValue().split(" ")).map(name -> Map.entry(name, role.getKey())))
-          .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+  public static final List<String> TOOL_COLUMNS = List.of("tools", "functions");
 
-  /** Keys that change what a conversation means, so that it must not be read without them. */
+  /** Columns that change what a conversation means, so that it must not be read without them. */
   static final List<String> UNSUPPORTED =
       List.of("tools", "tool_calls", "function_call", "reasoning_content", "thinking", "history");
 
-  /** The same for what a model of texts cannot read. */
-  static final List<String> MEDIA =
-      List.of("image", "images", "image_url", "audio", "audios", "video", "videos");
-
-  /** Keys of a row or a message that are false where an answer must not be learned. */
-  private static final List<String> VERDICTS = List.of("label", "kto_tag", "loss", "train");
-
   private final Map<String, JsonRows.Value> row;
-  private final List<Message> messages = new ArrayList<>();
+  private final List<Turn> messages = new ArrayList<>();
   private List<Tool> tools = List.of();
 
   /** What is remarked of single messages, each once for the row. */
@@ -78,6 +63,7 @@ public final class ConversationRow {
     List<Message> messages = messages(row, columns, remarks);
     if (stated.prompt() == null
         && columns.prompt() != null
+        && !columns.prompt().contains(ChatColumnNames.REQUEST) // it holds all that the model saw
         && row.size() > ChatColumnNames.names(columns).size()) {
       List<String> unread = unread(row.keySet(), columns, beside);
       if (!unread.isEmpty()) {
@@ -100,10 +86,10 @@ public final class ConversationRow {
     ConversationRow read = new ConversationRow(row);
     try {
       read.addAll(columns, remarks);
+      return Dialogue.of(read.messages, read.tools);
     } catch (IllegalArgumentException e) {
       throw new BadTextException(String.valueOf(e.getMessage()));
     }
-    return Message.withTools(read.messages, read.tools);
   }
 
   /** Leaves out the columns that {@link #heed} remarks on. */
@@ -114,7 +100,7 @@ public final class ConversationRow {
                 ChatColumnNames.names(columns),
                 ChatColumnNames.rejected(columns, names).stream().toList(),
                 beside,
-                ToolFields.COLUMNS,
+                TOOL_COLUMNS,
                 UNSUPPORTED,
                 MEDIA,
                 VERDICTS)
@@ -127,6 +113,12 @@ public final class ConversationRow {
   }
 
   private void addAll(ChatColumns columns, RowRemarks remarks) throws BadTextException {
+    Vocabulary read = Vocabulary.ofNames(ChatColumnNames.names(columns));
+    for (String column : TOOL_COLUMNS) {
+      if (JsonRows.value(row, column) != null && !read.contains(column)) {
+        readTools(column);
+      }
+    }
     Optional<String> rejected = ChatColumnNames.rejected(columns, row.keySet());
     if (columns.messages() != null) {
       addList(columns.messages(), true);
@@ -142,10 +134,9 @@ public final class ConversationRow {
         columns.system() == null ? "" : content(cell(columns.system()), columns.system());
     if (!system.isBlank()
         && messages.stream().noneMatch(message -> message.role() == Role.SYSTEM)) {
-      messages.add(0, Message.of(Role.SYSTEM, system));
+      messages.add(0, Turn.of(Role.SYSTEM, system, columns.system()));
     }
     ofMessages.forEach(remarks::add);
-    Vocabulary read = Vocabulary.ofNames(ChatColumnNames.names(columns));
     for (String key : row.keySet()) {
       if (!read.contains(key)) {
         heed(key, remarks);
@@ -159,18 +150,23 @@ public final class ConversationRow {
     String key = column.strip().toLowerCase(Locale.ROOT).replaceFirst("\\.(bytes|path|url)$", "");
     JsonNode value = cell(column);
     String word = value.asText().strip();
-    if (ToolFields.COLUMNS.contains(key) && ToolFields.areTools(key, value)) {
-      tools = ToolFields.tools(value);
+    if (TOOL_COLUMNS.contains(key) && !tools.isEmpty()) {
+      return;
     } else if (UNSUPPORTED.contains(key) || MEDIA.contains(key)) {
-      if (value.isContainerNode()) {
-        requireEmpty(key, value);
+      if (!value.isEmpty()) {
+        throw new BadTextException(
+            key
+                + " is not supported: "
+                + (MEDIA.contains(key)
+                    ? TurnReader.ONLY_TEXT
+                    : "write it into the messages, or remove it"));
       } else if (!word.isEmpty() && !word.equals("[]")) {
         remarks.add(
             column
                 + " is not read, so the answers are learned without it: take away the rows that need it");
       }
     } else if (VERDICTS.contains(key)) {
-      if (isFalse(value)) {
+      if (TurnReader.isFalse(value)) {
         messages.replaceAll(message -> message.learnedIf(false));
       }
       remarkOn(column, value).ifPresent(remarks::add);
@@ -179,7 +175,7 @@ public final class ConversationRow {
 
   private static Optional<String> remarkOn(String verdict, JsonNode value) {
     String word = value.asText().strip();
-    if (isFalse(value)) {
+    if (TurnReader.isFalse(value)) {
       return Optional.of(
           verdict
               + " is false, so their answers are not learned. If it does not mark bad answers, rename it");
@@ -192,15 +188,11 @@ public final class ConversationRow {
         : Optional.empty();
   }
 
-  private static boolean isFalse(JsonNode value) {
-    return value.asText().strip().equalsIgnoreCase("false");
-  }
-
   /** The chosen answer is a text, a message, some messages, or the whole conversation. */
   private void addPreferred(ChatColumns columns, String rejected) throws BadTextException {
     String column = columns.completion();
     JsonNode chosen = listIfAny(cell(column));
-    if (!isMessage(chosen) && chosen.valueStream().noneMatch(ConversationRow::isMessage)) {
+    if (!TurnReader.isOne(chosen) && chosen.valueStream().noneMatch(TurnReader::isOne)) {
       if (ChatColumnNames.lacksPrompt(columns)) {
         addAfterSharedBeginning(content(chosen, column), content(cell(rejected), rejected));
       } else if (!addFinishedConversation(columns)) {
@@ -208,20 +200,19 @@ public final class ConversationRow {
       }
       return;
     }
-    List<Message> ending =
-        messagesOf(
+    List<Turn> ending =
+        turnsOf(
             chosen.isArray() ? chosen : Json.MAPPER.createArrayNode().add(chosen), column, true);
-    int answer = ending.stream().map(Message::role).toList().lastIndexOf(Role.USER) + 1;
+    int answer = ending.stream().map(Turn::role).toList().lastIndexOf(Role.USER) + 1;
     if (!ChatColumnNames.lacksPrompt(columns)) {
-      addPrompt(columns);
+      addPrompt(columns, false);
     }
     if (answer > 0) {
       boolean hasSystem = ending.get(0).role() == Role.SYSTEM;
       messages.removeIf(message -> hasSystem || message.role() != Role.SYSTEM);
     }
     for (int i = 0; i < ending.size(); i++) {
-      Message message = ending.get(i);
-      messages.add(message.learnedIf(i >= answer));
+      messages.add(ending.get(i).learnedIf(i >= answer));
     }
   }
 
@@ -248,26 +239,27 @@ public final class ConversationRow {
       throw new BadTextException(
           "the row has no prompt, and its two answers do not begin with one: add a column prompt");
     }
-    messages.add(Message.of(Role.USER, chosen.substring(0, end).strip()));
-    messages.add(Message.of(Role.ASSISTANT, chosen.substring(end).strip()));
+    messages.add(Turn.of(Role.USER, chosen.substring(0, end).strip(), "chosen"));
+    messages.add(Turn.of(Role.ASSISTANT, chosen.substring(end).strip(), "chosen"));
   }
 
   /** A cell of a table holds messages as JSON. */
   private static JsonNode listIfAny(JsonNode cell) {
     JsonNode parsed = cell.isTextual() ? parsed(cell.asText()) : cell;
-    return parsed.isArray() && isMessage(parsed.path(0)) ? parsed : cell;
+    return parsed.isArray() && TurnReader.isOne(parsed.path(0)) ? parsed : cell;
   }
 
-  private void addPrompt(ChatColumns columns) throws BadTextException {
+  /** The answers in a prompt are learned only if it is a logged request. */
+  private void addPrompt(ChatColumns columns, boolean learned) throws BadTextException {
     String column = columns.prompt().get(0);
     JsonNode first = cell(column);
-    if (columns.prompt().size() == 1 && first.path("messages").isArray()) { // OpenAI's preferences
-      tools = first.hasNonNull("tools") ? ToolFields.tools(first.get("tools")) : tools;
-      messages.addAll(messagesOf(first.get("messages"), column, false));
+    if (isRequest(columns)) {
+      addRequest(Exchanges.body(first), column, learned);
     } else if (columns.prompt().size() == 1
         && (first.isArray()
-            || (ChatColumnNames.LISTS.contains(column) && listIfAny(first).isArray()))) {
-      addList(column, false);
+            || ((learned || ChatColumnNames.LISTS.contains(column))
+                && listIfAny(first).isArray()))) {
+      addList(column, learned);
     } else {
       List<String> parts = new ArrayList<>();
       for (String name : columns.prompt()) {
@@ -275,49 +267,92 @@ public final class ConversationRow {
       }
       parts.removeIf(String::isBlank);
       if (!parts.isEmpty()) {
-        messages.add(Message.of(Role.USER, String.join("\n\n", parts)));
+        messages.add(Turn.of(Role.USER, String.join("\n\n", parts), column));
       }
     }
   }
 
+  private boolean isRequest(ChatColumns columns) throws BadTextException {
+    String column = columns.prompt().get(0);
+    JsonNode first = cell(column);
+    return columns.prompt().size() == 1
+        && (first.isObject() || column.equals(ChatColumnNames.REQUEST))
+        && Exchanges.isRequest(Exchanges.body(first));
+  }
+
+  private void addRequest(JsonNode request, String column, boolean learned) {
+    JsonNode offered = Exchanges.part(request, TOOL_COLUMNS.toArray(String[]::new));
+    tools = offered.isNull() ? tools : Tool.listOf(json(offered));
+    String system = content(Exchanges.part(request, "system", "instructions"), column);
+    if (!system.isBlank()) {
+      messages.add(Turn.of(Role.SYSTEM, system, column));
+    }
+    JsonNode list = Exchanges.part(request, "messages", "input");
+    messages.addAll(
+        list.isArray()
+            ? turnsOf(list, column, learned)
+            : List.of(Turn.of(Role.USER, content(list, column), column)));
+  }
+
   private void addPair(ChatColumns columns) throws BadTextException {
-    addPrompt(columns);
-    JsonNode answer = cell(columns.completion());
+    String column = columns.completion();
+    JsonNode answer = cell(column);
+    JsonNode json = tools.isEmpty() && !column.equals("output") ? answer : json(answer);
+    boolean hasItems = json.path(0).has("type") && TurnReader.isOne(json.path(0));
+    boolean isLogged = isRequest(columns);
+    addPrompt(columns, isLogged || hasItems);
     boolean followsMessages = answer.isArray() && cell(columns.prompt().get(0)).isArray();
-    if (answer.isContainerNode()
+    if (isLogged && Exchanges.body(answer).isObject()) {
+      addResponse(Exchanges.body(answer), column);
+    } else if (hasItems) {
+      messages.addAll(turnsOf(json, column, true));
+    } else if (!tools.isEmpty() && areCalls(json)) {
+      JsonNode calls =
+          Json.MAPPER
+              .createObjectNode()
+              .put("role", "assistant")
+              .putNull("content")
+              .set("tool_calls", json);
+      messages.addAll(TurnReader.read(calls, column, _ -> {}));
+    } else if (answer.isContainerNode()
         && !followsMessages
-        && !isMessage(answer)
-        && answer.valueStream().noneMatch(ConversationRow::isMessage)) {
-      messages.add(Message.of(Role.ASSISTANT, asJson(answer)));
+        && !TurnReader.isOne(answer)
+        && answer.valueStream().noneMatch(TurnReader::isOne)) {
+      messages.add(Turn.of(Role.ASSISTANT, TurnReader.asJson(answer), column));
     } else if (answer.isArray()) {
-      addList(columns.completion(), true);
+      addList(column, true);
     } else {
-      messages.add(Message.of(Role.ASSISTANT, content(answer, columns.completion())));
+      messages.add(Turn.of(Role.ASSISTANT, content(answer, column), column));
     }
   }
 
-  private static boolean isMessage(JsonNode node) {
-    return (node.has("role") && node.has("content"))
-        || Stream.of("role", "from")
-            .anyMatch(key ->
-                ROLES.containsKey(node.path(key).asText().strip().toLowerCase(Locale.ROOT))
-                    && (node.size() == 1
-                        || node.has("value")
-                        || node.has("content")
-                        || node.has("tool_calls")));
+  private void addResponse(JsonNode response, String column) {
+    boolean unfinished = Exchanges.isUnfinished(response);
+    List<Turn> answer = unfinished ? List.of() : turnsOf(Exchanges.answer(response), column, true);
+    if (answer.isEmpty()) {
+      ofMessages.add("the response has failed or was cut off, so it is not learned");
+    }
+    messages.addAll(answer);
   }
 
-  /** With the spaces of Python's json.dumps, which is the JSON that pretrained models know best. */
-  private static String asJson(JsonNode value) {
-    if (value.isObject()) {
-      return value
-          .propertyStream()
-          .map(field -> TextNode.valueOf(field.getKey()) + ": " + asJson(field.getValue()))
-          .collect(Collectors.joining(", ", "{", "}"));
+  /** xLAM's answer is a list of calls, which is empty if no tool fits. */
+  private static boolean areCalls(JsonNode answer) {
+    return answer.isArray()
+        && answer.valueStream().allMatch(call -> call.has("name") && call.has("arguments"));
+  }
+
+  /** Tables and ShareGPT hold JSON in strings. */
+  private static JsonNode json(JsonNode value) {
+    return value.isTextual() ? ToolCall.parsed(value.asText()) : value;
+  }
+
+  /** A column of that name may as well hold a hammer, or a list of words. */
+  private void readTools(String column) throws BadTextException {
+    JsonNode value = cell(column);
+    JsonNode list = json(value);
+    if (list.path(0).isObject() || value.asText().strip().startsWith("[{")) {
+      tools = Tool.listOf(list);
     }
-    return value.isArray()
-        ? value.valueStream().map(ConversationRow::asJson).toList().toString()
-        : value.toString();
   }
 
   private JsonNode cell(String name) throws BadTextException {
@@ -342,145 +377,42 @@ public final class ConversationRow {
       throw new BadTextException(
           column + " must be a JSON list such as [{\"role\": \"user\", \"content\": \"Hello\"}]");
     }
-    messages.addAll(messagesOf(list, column, learned));
+    messages.addAll(turnsOf(list, column, learned));
   }
 
-  private List<Message> messagesOf(JsonNode list, String column, boolean learned)
-      throws BadTextException {
-    List<Message> read = new ArrayList<>();
+  private List<Turn> turnsOf(JsonNode list, String column, boolean learned) {
+    List<Turn> read = new ArrayList<>();
     for (int i = 0; i < list.size(); i++) {
-      read.add(message(list.get(i), "message " + (i + 1) + " of " + column, learned));
+      JsonNode entry = list.get(i);
+      List<String> unread = new ArrayList<>();
+      for (Turn turn :
+          TurnReader.read(
+              entry, "message " + (i + 1) + " of " + column, at -> unread.add(at.key()))) {
+        read.add(turn.learnedIf(learned));
+        if (turn.role() == Role.ASSISTANT && learned && entry.path("weight").asInt(1) == 1) {
+          VERDICTS.stream()
+              .filter(entry::has)
+              .sorted()
+              .flatMap(key -> remarkOn("a message's " + key, entry.path(key)).stream())
+              .forEach(ofMessages::add);
+        }
+      }
+      if (!unread.isEmpty()) { // another tool may mark a bad answer by any key
+        ofMessages.add(
+            "a message has keys that are not read: %s. To keep an answer from being learned, give it weight: 0"
+                .formatted(DataErrors.shown(unread)));
+      }
     }
     return read;
   }
 
   /** A cell of a table holds its list as JSON. */
   private static JsonNode parsed(String cell) {
-    try {
-      return Json.MAPPER
-          .reader()
-          .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-          .readTree(cell);
-    } catch (JsonProcessingException e) {
-      return TextNode.valueOf(cell);
-    }
+    JsonNode json = ToolCall.parsed(cell);
+    return json.isMissingNode() && !cell.isBlank() ? TextNode.valueOf(cell) : json;
   }
 
-  private Message message(JsonNode message, String where, boolean learned) throws BadTextException {
-    String roleKey = message.has("role") ? "role" : "from";
-    String contentKey = message.has("content") ? "content" : "value";
-    String name = message.path(roleKey).asText();
-    Role role = ROLES.get(name.strip().toLowerCase(Locale.ROOT));
-    if (role == null) {
-      throw new BadTextException(
-          "%s has %s: it must be system, user, assistant or tool"
-              .formatted(
-                  where,
-                  name.isEmpty() ? "no role" : "the role " + DataErrors.shown(List.of(name))));
-    }
-    for (String key : UNSUPPORTED) {
-      if (role != Role.ASSISTANT || !ToolFields.CALL_KEYS.contains(key)) {
-        requireEmpty(key, message.path(key));
-      }
-    }
-    for (String key : MEDIA) {
-      requireEmpty(key, message.path(key));
-    }
-    double weight = message.hasNonNull("weight") ? message.get("weight").asDouble(-1) : 1;
-    if (weight != 0 && weight != 1) {
-      throw new BadTextException(
-          "the weight of " + where + " must be 1, or 0 for an answer that is not learned");
-    }
-    if (role == Role.ASSISTANT && learned && weight == 1) {
-      VERDICTS.stream()
-          .sorted()
-          .flatMap(key -> remarkOn("a message's " + key, message.path(key)).stream())
-          .forEach(ofMessages::add);
-    }
-    nameUnread(
-        message,
-        key ->
-            VERDICTS.contains(key)
-                || List.of(roleKey, contentKey, "weight").contains(key)
-                || (role == Role.TOOL ? ToolFields.RESULT_KEYS : ToolFields.CALL_KEYS)
-                    .contains(key));
-    JsonNode content = message.path(contentKey);
-    List<ToolCall> calls = ToolFields.calls(message);
-    if (name.strip().equalsIgnoreCase(ToolFields.CALL_ROLE)) {
-      calls = ToolFields.callsIn(content);
-      content = TextNode.valueOf("");
-    } else if (!calls.isEmpty() && content.isMissingNode()) {
-      content = TextNode.valueOf("");
-    } else if (role == Role.TOOL) {
-      content = ToolFields.result(content);
-    }
-    // Some formats wrap a message's text in an object.
-    if (role == Role.ASSISTANT
-        && content.isObject()
-        && !content.has("text")
-        && !content.has("parts")) {
-      content = TextNode.valueOf(asJson(content));
-    }
-    for (JsonNode part : content) {
-      nameUnread(part, List.of("type", "text")::contains);
-    }
-    return new Message(
-        role,
-        content(content, "the content of " + where),
-        learned
-            && weight == 1
-            && VERDICTS.stream().map(message::path).noneMatch(ConversationRow::isFalse),
-        calls,
-        List.of());
-  }
-
-  /** Another tool may mark a bad answer by any key. Parquet gives null for one that is absent. */
-  private void nameUnread(JsonNode object, Predicate<String> isRead) {
-    List<String> unread =
-        object
-            .propertyStream()
-            .filter(entry -> !isRead.test(entry.getKey()) && !isEmpty(entry.getValue()))
-            .map(Map.Entry::getKey)
-            .toList();
-    if (!unread.isEmpty()) {
-      ofMessages.add(
-          "a message has keys that are not read: %s. To keep an answer from being learned, give it weight: 0"
-              .formatted(DataErrors.shown(unread)));
-    }
-  }
-
-  private static boolean isEmpty(JsonNode value) {
-    return value.isEmpty() && value.asText("").isEmpty();
-  }
-
-  private static void requireEmpty(String key, JsonNode value) throws BadTextException {
-    if (!isEmpty(value)) {
-      throw new BadTextException(
-          key
-              + " is not supported: "
-              + (MEDIA.contains(key)
-                  ? "the model reads only text, so take this row away, or remove the key if the answer does not need it"
-                  : "write it into the content of the messages, or remove it"));
-    }
-  }
-
-  private static String content(JsonNode value, String where) throws BadTextException {
-    boolean parts =
-        value.isArray() && value.valueStream().allMatch(part -> part.path("text").isTextual());
-    if (!parts && !value.isTextual() && !value.isNull() && !value.isIntegralNumber()) {
-      throw new BadTextException(where + " is missing or no text: write a text in quotes");
-    }
-    String text =
-        parts
-            ? value
-                .valueStream()
-                .map(part -> part.get("text").asText())
-                .collect(Collectors.joining())
-            : value.asText("");
-    if (text.indexOf('\0') >= 0) {
-      throw new BadTextException(
-          where + " holds a NUL character: state data.encoding, or mend the row");
-    }
-    return text;
+  private static String content(JsonNode value, String column) {
+    return TurnReader.text(value, new Place(column, ""), false);
   }
 }

@@ -10,7 +10,6 @@ import io.tributary.client.data.Markup;
 import io.tributary.client.data.conversations.ChatColumnNames;
 import io.tributary.client.data.conversations.ConversationFiles;
 import io.tributary.client.data.conversations.ConversationRow;
-import io.tributary.client.data.conversations.ToolFields;
 import io.tributary.client.data.files.BadTextException;
 import io.tributary.client.data.files.DataErrors;
 import io.tributary.client.data.files.DataFiles;
@@ -115,7 +114,7 @@ public final class PromptRows {
   /** Says which columns the model gets, and which it does not. */
   public String roles() {
     if (hasTools) {
-      names.stream().filter(ToolFields.COLUMNS::contains).forEach(read::add);
+      names.stream().filter(ConversationRow.TOOL_COLUMNS::contains).forEach(read::add);
     }
     List<String> unread = UnreadColumns.among(names, read.stream());
     return DataErrors.shown(read)

@@ -16,6 +16,7 @@ import java.util.Map;
  * @param targets tokens that the loss counts
  * @param cut conversations that lose the end of an answer, or more
  * @param cutToNoTarget those of them that keep no answer at all
+ * @param partlyCounted those that are so long that only the tokens of their beginning count
  * @param leftOut conversations without a target, by the reason
  * @param example the first usable one as the model reads it, with the targets in double brackets
  */
@@ -27,6 +28,7 @@ public record ConversationReport(
     long targets,
     int cut,
     int cutToNoTarget,
+    int partlyCounted,
     Map<String, Integer> leftOut,
     String example) {
   /** What is cut off or left out. */
@@ -34,8 +36,13 @@ public record ConversationReport(
     List<String> warnings = new ArrayList<>();
     if (cut > 0) {
       warnings.add(
-          "%d of %d conversations are cut off at %d tokens (model.context-length); the longest has %d"
-              .formatted(cut, count, contextLength, lengths.longest()));
+          "%d of %d conversations are cut off at %d tokens (model.context-length); the longest has %s%d"
+              .formatted(
+                  cut,
+                  count,
+                  contextLength,
+                  partlyCounted > 0 ? "more than " : "",
+                  lengths == null ? contextLength : lengths.longest()));
     }
     leftOut.forEach((why, number) ->
         warnings.add("%d of %d conversations are left out: %s".formatted(number, count, why)));

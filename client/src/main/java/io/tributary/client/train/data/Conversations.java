@@ -19,8 +19,8 @@ import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.training.chat.ChatEncoder;
 import io.tributary.training.chat.ChatExample;
 import io.tributary.training.chat.ChatExamples;
-import io.tributary.training.chat.ChatText;
 import io.tributary.training.chat.Message;
+import io.tributary.training.chat.Thought;
 import io.tributary.training.examples.TokenMarks;
 import io.tributary.training.jobs.JobOutline;
 import java.util.List;
@@ -128,7 +128,7 @@ public final class Conversations {
     ChatExamples examples =
         new ChatExamples(
             stored.encodeEach(
-                "chat " + contextLength,
+                "chat sequences " + contextLength,
                 messages -> ChatExamples.encode(messages, encoder, contextLength)),
             stored::get,
             encoder,
@@ -151,7 +151,7 @@ public final class Conversations {
 
   private boolean mostlyThink() {
     long thinking =
-        sample().filter(messages -> messages.stream().anyMatch(ChatText::learnsToThink)).count();
+        sample().filter(messages -> messages.stream().anyMatch(Thought::isLearned)).count();
     return 2 * thinking > Math.min(stored.count(), SAMPLED);
   }
 
@@ -177,7 +177,9 @@ public final class Conversations {
     int context = job.model().textConfig().contextLength();
     if (withShares && report.contextLength() == null) {
       long tooLong =
-          encoded.examples().all().stream().filter(row -> row.length() > context).count();
+          encoded.examples().all().stream()
+              .filter(row -> row.length() > context || row.isCut())
+              .count();
       fit.setLongInBytesPercent(percent(tooLong, report.count()));
     } else if (withShares && (report.cut() > 0 || !report.leftOut().isEmpty())) {
       long leftOut = report.leftOut().values().stream().mapToLong(count -> count).sum();
@@ -263,7 +265,9 @@ public final class Conversations {
     long targets = 0;
     int cut = 0;
     int lost = 0;
+    int partlyCounted = 0;
     for (ChatExample example : all) {
+      partlyCounted += example.isCountedWhole() ? 0 : 1;
       each.add(example.length());
       targets += example.targetCount();
       cut += example.isCut() ? 1 : 0;
@@ -278,6 +282,7 @@ public final class Conversations {
         targets,
         cut,
         lost,
+        partlyCounted,
         examples.leftOut(),
         examples.sample());
   }

@@ -137,15 +137,15 @@ a.jsonl | {'input': {'messages': [{'role': 'user', 'content': 'Q'}], 'tools': []
       quoteCharacter = '`',
       textBlock =
 """
-{'messages': [{'role': 'judge', 'content': 'x'}]} | has the role judge
+{'messages': [{'role': 'judge', 'content': 'x'}]} | role of message 1 of messages is judge
 {'messages': ['x']} | has no role
 {'messages': 'x'} | must be a JSON list
 {'messages': [{'role': 'user'}]} | is missing or no text
-{'messages': [{'role': 'user', 'content': [{'type': 'image'}]}]} | is missing or no text
+{'messages': [{'role': 'user', 'content': [{'type': 'image'}]}]} | has a part of the type image
 {'messages': [{'role': 'assistant', 'tool_calls': [{}]}]} | a call needs a name
 {'instruction': 'a', 'output': 'b', 'history': [['c', 'd']]} | history is not supported
 {'prompt': 'a', 'completion': 'b', 'Images': ['a.png']} | images is not supported
-          {'messages': [{'role': 'user', 'content': 'x', 'audio': 'a.wav'}]} | audio is not supported
+          {'messages': [{'role': 'user', 'content': 'x', 'audio': 'a.wav'}]} | audio of message 1 of messages is not supported
           {'prompt': 'x'} | has neither messages
 """)
   void aBadRowIsNamedByItsLine(String row, String problem) throws IOException {
