@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.ChatFormat;
 import io.tributary.common.model.ChatFormat.Thinking;
+import io.tributary.common.model.ChatFormat.Turn;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.store.Json;
 import io.tributary.training.chat.ChatExport;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -67,8 +69,7 @@ class ServingGuideTest {
             "\"user\"",
             "\"<open>u:\"",
             ".Content",
-            "\"<close>;\"",
-            "{{- \"<open>a:\" }}\"\"\"",
+            "{{- \"<close>;<open>a:\" }}\n{{- end }}\"\"\"",
             "PARAMETER stop \"<close>\"");
   }
 
@@ -138,7 +139,13 @@ class ServingGuideTest {
 
   /** One for each thing that a format can do. */
   private static List<ChatFormat> formats() {
-    ChatFormat chatMl = ChatFormat.chatMl("");
+    Function<String, Turn> turn = role -> Turn.of("<open>" + role + "\n", "<close>\n");
+    ChatFormat chatMl =
+        ChatFormat.builder()
+            .system(turn.apply("system"))
+            .user(turn.apply("user"))
+            .assistant(turn.apply("assistant"))
+            .build();
     ChatFormat withDefault = Kinds.with(chatMl, "default-system", "Say \"{{ . }}\".\n");
     return List.of(
         ChatFormat.plain("", "<stop>"),

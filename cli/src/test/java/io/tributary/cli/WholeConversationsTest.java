@@ -182,7 +182,8 @@ class WholeConversationsTest {
     assertThat(directory.resolve("Modelfile"))
         .content()
         .endsWith("\"<close>\"\n")
-        .contains("{{- \"A\" }}\"\"\"");
+        .contains("{{- \"=A\" }}\n")
+        .doesNotContain("<think>");
     assertThat(directory.resolve("run.gguf"))
         .content(StandardCharsets.ISO_8859_1)
         .contains("set think = enable_thinking is not defined");

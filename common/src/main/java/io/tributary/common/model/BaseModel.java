@@ -55,7 +55,7 @@ public record BaseModel(
     }
     Checks.digest("model.base.digest", digest, "the SHA-256 of the base model's file");
     Checks.range("model.base.bytes", bytes, 1, MAX_BYTES);
-    chatTemplate = chatFormat == null && Boolean.TRUE.equals(chatTemplate) ? chatTemplate : null;
+    chatTemplate = (chatFormat == null && Boolean.TRUE.equals(chatTemplate)) ? chatTemplate : null;
   }
 
   /** A base model with plain blocks. */

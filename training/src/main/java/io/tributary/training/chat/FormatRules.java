@@ -76,7 +76,7 @@ final class FormatRules {
   }
 
   private static boolean speaks(Turn turn, Message message) {
-    return turn.trim() || turn.strip() != null ? !isBlank(message) : !message.content().isEmpty();
+    return (turn.trim() || turn.strip() != null) ? !isBlank(message) : !message.content().isEmpty();
   }
 
   private static boolean isBlank(Message message) {

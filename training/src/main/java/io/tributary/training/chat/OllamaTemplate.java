@@ -72,7 +72,7 @@ final class OllamaTemplate {
 
   private String gapsBefore(String next) {
     StringBuilder out = new StringBuilder();
-    for (After last : KINDS) {
+    for (After last : KINDS.subList(next.equals(END) ? 1 : 0, KINDS.size())) {
       // A template cannot refuse, so a message without a place stands where the user's would.
       String usual =
           gap(last, next, false)

@@ -43,17 +43,17 @@ RESULTS{%- else %}
 
   private static final String TOOLS_AS_TEXT =
 """
-{%%- if tools %%}
-{%%- set common.text = %s %%}
-{%%- for tool in tools %%}
-{%%- set common.text = common.text + "\\n" + tool | tojson(separators=[",", ":"]) %%}
-{%%- endfor %%}
-{%%- if messages[0].role == "system" %%}
-{%%- set messages = [{"role": "system", "content": messages[0].content + "\\n\\n" + common.text}] + messages[1:] %%}
-{%%- else %%}
-{%%- set messages = %s %%}
-{%%- endif %%}
-{%%- endif %%}
+{%- if tools %}
+{%- set common.text = HEADING %}
+{%- for tool in tools %}
+{%- set common.text = common.text + "\\n" + tool | tojson(separators=[",", ":"]) %}
+{%- endfor %}
+{%- if messages[0].role == "system" %}
+{%- set messages = [{"role": "system", "content": messages[0].content + "\\n\\n" + common.text}] + messages[1:] %}
+{%- else %}
+{%- set messages = WITHOUT_SYSTEM %}
+{%- endif %}
+{%- endif %}
 """;
 
   private static final List<Message> QUESTION = List.of(Probes.QUESTION);
@@ -101,7 +101,9 @@ RESULTS{%- else %}
             .orElse("");
     if (!offer.contains(Probes.NAME)) {
       return CALLS_AS_TEXT.replace("RESULTS", RESULTS_AS_TEXT)
-          + TOOLS_AS_TEXT.formatted(quoted(ToolFormats.HEADING.strip()), withoutSystem(template));
+          + TOOLS_AS_TEXT
+              .replace("HEADING", quoted(ToolFormats.HEADING.strip()))
+              .replace("WITHOUT_SYSTEM", withoutSystem(template));
     }
     // SmolLM3's template asks for calls in the common form, and leaves writing them to its user.
     Message call = Probes.calling(new ToolCall(Probes.NAME, "{\"" + Probes.KEY + "\": 7101}"));

@@ -86,6 +86,13 @@ public final class ConversationRow {
     ConversationRow read = new ConversationRow(row);
     try {
       read.addAll(columns, remarks);
+      for (Turn turn : read.messages) {
+        if (turn.text().indexOf('\0') >= 0) { // as in UTF-16 that is read as UTF-8
+          throw turn.place()
+              .at("")
+              .error("holds a NUL character: state data.encoding, or mend the row");
+        }
+      }
       return Dialogue.of(read.messages, read.tools);
     } catch (IllegalArgumentException e) {
       throw new BadTextException(String.valueOf(e.getMessage()));

@@ -252,11 +252,7 @@ public final class TurnReader {
         && !(mayLack && value.isMissingNode())) {
       throw where.error("is missing or no text: write a text in quotes");
     }
-    String text = value.asText("");
-    if (text.indexOf('\0') >= 0) {
-      throw where.error("holds a NUL character: state data.encoding, or remove it");
-    }
-    return text;
+    return value.asText("");
   }
 
   private static JsonNode firstOf(JsonNode part, String... keys) {

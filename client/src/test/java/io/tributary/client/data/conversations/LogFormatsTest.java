@@ -489,7 +489,7 @@ CALLS, {'role': 'tool', 'tool_call_id': 'b', 'content': '1'} | one that has no r
     DataSource source =
         file(
             Stream.of(calls, entries.replace("CALLS", calls).replace("DEEP", deep))
-                .map(each -> row.formatted(each).replace('\'', '"')));
+                .map(each -> row.replace("%s", each).replace('\'', '"')));
     assertThat(DataReader.read(source, DataLimits.standard()).problems())
         .singleElement()
         .matches(found -> found.line() == 2)
@@ -505,7 +505,7 @@ CALLS, {'role': 'tool', 'tool_call_id': 'b', 'content': '1'} | one that has no r
             Stream.of(
                     "{'error': {'code': 429}}",
                     "{'role': 'assistant', 'content': 'So', 'stop_reason': 'max_tokens'}")
-                .map(each -> row.formatted(each).replace('\'', '"')));
+                .map(each -> row.replace("%s", each).replace('\'', '"')));
     assertThat(read(source)).containsOnly(List.of(Message.of(Role.USER, "Go")));
     assertThat(DataReader.read(source, DataLimits.standard()).problems())
         .singleElement()
