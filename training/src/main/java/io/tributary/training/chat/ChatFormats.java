@@ -129,8 +129,8 @@ public final class ChatFormats {
   }
 
   /** Returns what a model that chats has around its messages, with the tags of its thoughts. */
-  public static String markup(BaseModel base) {
-    ChatSyntax syntax = syntax(base.chatFormat(), ChatFiles.of(base));
+  public static String markup(BaseModel base, ChatFiles files) {
+    ChatSyntax syntax = syntax(base.chatFormat(), files);
     return syntax.aroundMessages() + (syntax.reasons() ? Thought.NO_REASONING : "");
   }
 

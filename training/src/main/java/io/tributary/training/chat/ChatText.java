@@ -114,7 +114,7 @@ final class ChatText {
 
   /** A template may open a turn for an answer that its prompt has not opened. */
   private boolean opensTurn(String answer) {
-    return guard.beginsWithToken(answer)
+    return guard.beginsWithToken(answer, 0)
         && syntax.endIn(answer) != 0
         && !answer.startsWith(Thought.THINK)
         && syntax.notation().filter(calls -> answer.startsWith(calls.mark())).isEmpty();

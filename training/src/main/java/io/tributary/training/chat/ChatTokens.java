@@ -35,10 +35,14 @@ final class ChatTokens {
   }
 
   private void markTokens(BitSet characters, BitSet found) {
+    int next = -1;
     for (int i = 0; i < tokens.size(); i++) {
       LocatedToken token = tokens.get(i);
-      for (int at = token.start(); at < token.end() && !found.get(i); at++) {
-        found.set(i, characters.get(at));
+      next = next >= token.start() ? next : characters.nextSetBit(token.start());
+      if (next < 0) {
+        return;
+      } else if (next < token.end()) {
+        found.set(i);
       }
     }
   }

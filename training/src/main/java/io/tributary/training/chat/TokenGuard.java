@@ -23,6 +23,7 @@ final class TokenGuard {
   private final Set<String> tokens;
   private final List<Integer> lengths;
   private final BitSet beginnings = new BitSet();
+  private final BitSet endings = new BitSet();
   private final List<String> passInText;
 
   /**
@@ -35,6 +36,7 @@ final class TokenGuard {
     lengths =
         tokens.stream().map(String::length).distinct().sorted(Comparator.reverseOrder()).toList();
     tokens.forEach(token -> beginnings.set(token.charAt(0)));
+    tokens.forEach(token -> endings.set(token.charAt(token.length() - 1)));
     passInText =
         Stream.concat(ofTools.stream(), TAGS.stream())
             .filter(tag ->
@@ -74,29 +76,32 @@ final class TokenGuard {
   /** Marks the tokens in what a template has written, and takes the guards out. */
   String marked(String text) {
     StringBuilder marked = new StringBuilder(text.length() + 16);
-    for (int at = 0; at < text.length(); ) {
+    int copied = 0;
+    for (int at = 0; at < text.length(); at++) {
       char first = text.charAt(at);
-      boolean guarded = at + 1 < text.length() && text.charAt(at + 1) == GUARD;
-      int length = beginnings.get(first) && !guarded ? tokenLength(text, at) : 0;
-      if (length > 0) {
-        marked.append(MarkedTokenizer.MARK).append(text, at, at + length);
-      } else if (first != GUARD) {
-        marked.append(first);
+      if (first == GUARD) {
+        marked.append(text, copied, at);
+        copied = at + 1;
+      } else if (beginnings.get(first) && beginsWithToken(text, at)) {
+        marked.append(text, copied, at).append(MarkedTokenizer.MARK);
+        copied = at;
+        at += tokenLength(text, at) - 1;
       }
-      at += Math.max(1, length);
     }
-    return marked.toString();
+    return marked.append(text, copied, text.length()).toString();
   }
 
-  /** Whether a template has begun a text with a token. */
-  boolean beginsWithToken(String text) {
-    return tokenLength(text, 0) > 0 && text.indexOf(GUARD) != 1;
+  /** Whether the template has written a token at a place. */
+  boolean beginsWithToken(String text, int at) {
+    return !(at + 1 < text.length() && text.charAt(at + 1) == GUARD) && tokenLength(text, at) > 0;
   }
 
   /** Of the longest token that begins here; 0 if none does. */
   private int tokenLength(String text, int at) {
     for (int length : lengths) {
-      if (at + length <= text.length() && tokens.contains(text.substring(at, at + length))) {
+      if (at + length <= text.length()
+          && endings.get(text.charAt(at + length - 1))
+          && tokens.contains(text.substring(at, at + length))) {
         return length;
       }
     }

@@ -2,9 +2,12 @@ package io.tributary.training.chat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.config.OneLine;
+import io.tributary.training.grammar.JsonSchema;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -16,6 +19,10 @@ import org.jspecify.annotations.NullMarked;
 public record Tool(String name, String definition) {
   private static final int MAX_TOOLS = 256;
   private static final int MAX_CHARACTERS = 100_000;
+  private static final int KEPT_SCHEMAS = 32;
+
+  /** By definition. A log offers the same few tools in every row. */
+  private static final Map<String, JsonSchema> SCHEMAS = new ConcurrentHashMap<>();
 
   /**
    * Reads a list of definitions, in any form that {@link ToolSchemas} knows.
@@ -49,6 +56,16 @@ public record Tool(String name, String definition) {
               .formatted(text.length(), MAX_CHARACTERS));
     }
     return new Tool(ToolCall.nameOf(definition.path("function"), "a tool"), text);
+  }
+
+  /** Whether arguments fit its schema. */
+  boolean takes(String arguments) {
+    if (SCHEMAS.size() > KEPT_SCHEMAS) {
+      SCHEMAS.clear();
+    }
+    return SCHEMAS
+        .computeIfAbsent(definition, _ -> JsonSchema.ofArguments(parameters()))
+        .accepts(arguments);
   }
 
   JsonNode parameters() {

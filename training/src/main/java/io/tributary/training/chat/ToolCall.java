@@ -131,7 +131,7 @@ public record ToolCall(String name, String arguments) {
     Tool tool = tools.stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
     return tool == null
         ? Optional.of(shown + " is called, but is not among the row's tools")
-        : JsonSchema.ofArguments(tool.parameters()).accepts(arguments)
+        : tool.takes(arguments)
             ? Optional.empty()
             : Optional.of("a call of " + shown + " does not fit the schema of its parameters");
   }

@@ -111,14 +111,19 @@ public final class PythonJson {
   }
 
   private void add(String text) {
-    out.append(scope.paid(text));
+    scope.spend(1 + text.length() / Scope.CHARACTERS_A_STEP);
+    out.append(text);
   }
 
   private void quote(String text) {
     char quote = repr && !(text.contains("'") && !text.contains("\"")) ? '\'' : '"';
     String known = repr ? "\n\r\t" : "\n\r\t\b\f";
-    out.append(quote);
-    for (int at = 0, end = scope.paid(text).length(); at < end; ) {
+    int at = 0;
+    while (at < text.length() && isPlain(text.charAt(at))) {
+      at++;
+    }
+    out.append(quote).append(at == scope.paid(text).length() ? text : text.substring(0, at));
+    while (at < text.length()) {
       int each = repr ? text.codePointAt(at) : text.charAt(at);
       at += Character.charCount(each);
       if (each == quote || each == '\\') {
@@ -133,6 +138,10 @@ public final class PythonJson {
       }
     }
     out.append(quote);
+  }
+
+  private static boolean isPlain(char character) {
+    return character > '\'' ? character < 0x7f && character != '\\' : character == ' ';
   }
 
   /** {@code repr} escapes what cannot be seen, and every space but the ordinary one. */

@@ -40,8 +40,9 @@ final class TrainedTokens {
   }
 
   private static Map<Integer, String> unlearned(TransformerConfig model) {
-    String written = ChatFormats.markup(model.base());
-    Map<Integer, String> added = new TreeMap<>(ChatFiles.of(model.base()).tokenizer().added());
+    ChatFiles files = ChatFiles.of(model.base());
+    String written = ChatFormats.markup(model.base(), files);
+    Map<Integer, String> added = new TreeMap<>(files.tokenizer().added());
     added
         .entrySet()
         .removeIf(token ->

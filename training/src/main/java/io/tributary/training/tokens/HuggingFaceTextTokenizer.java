@@ -108,7 +108,16 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
               + " are tokenized at once: cut it into lines");
     }
     // JSON can escape half of a character. The library would miscount it, and all after it.
-    return HALF_CHARACTER.matcher(text).replaceAll("\uFFFD");
+    return hasSurrogates(text) ? HALF_CHARACTER.matcher(text).replaceAll("\uFFFD") : text;
+  }
+
+  private static boolean hasSurrogates(String text) {
+    for (int at = 0; at < text.length(); at++) {
+      if (Character.isSurrogate(text.charAt(at))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private int[] checked(List<Token> tokens) {
@@ -190,13 +199,10 @@ public final class HuggingFaceTextTokenizer implements TextTokenizer {
     List<Token> tokens = tokenizer.tokens(bounded(text));
     int[] ids = checked(tokens);
     // The library counts code points.
-    int[] indices =
-        IntStream.rangeClosed(0, text.length())
-            .filter(at ->
-                at == 0
-                    || at == text.length()
-                    || !Character.isSurrogatePair(text.charAt(at - 1), text.charAt(at)))
-            .toArray();
+    int[] indices = new int[text.length() + 1];
+    for (int count = 0, at = 0; at < text.length(); indices[++count] = at) {
+      at += Character.charCount(text.codePointAt(at));
+    }
     return IntStream.range(0, ids.length)
         .mapToObj(i ->
             new LocatedToken(ids[i], indices[tokens.get(i).start()], indices[tokens.get(i).end()]))
