@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -108,6 +109,47 @@ class ToolsTest {
     assertThat(here.directory().resolve("run/rounds.jsonl"))
         .content()
         .contains("\"call_accuracy\":1.0");
+  }
+
+  @Test
+  void evaluateScoresACallBeforeTheLastAnswerBesideTheBasesAndWritesTheWrongOnes()
+      throws IOException {
+    String closing =
+        json(",{'role':'tool','content':'<close>'},{'role':'assistant','content':'Done.'}");
+    here.write(
+        "log.jsonl",
+        OPENAI.formatted(TOOLS, json("{'x':7}"), closing).repeat(9)
+            + OPENAI.formatted(TOOLS, json("{'x':8}"), closing));
+    String evaluate = "evaluate --model ~run --data ~log.jsonl --errors ~wrong.jsonl";
+    JsonNode scores = here.json(evaluate).get("generated");
+
+    assertThat(
+            Stream.of(
+                "/asked",
+                "/calls/rightCalls/value",
+                "/calls/unwanted/answers",
+                "/calls/tools/f/arguments/x/value",
+                "/baseCalls/rightCalls/value",
+                "/rightCallsOverBase/value"))
+        .map(key -> scores.at(key).asDouble(-1))
+        .containsExactly(20.0, 0.9, 10.0, 0.9, 0.0, 0.9);
+    assertThat(scores.at("/rightCallsOverBase/verdict").asText()).isEqualTo("better");
+    JsonNode wrong = Json.MAPPER.readTree(here.directory().resolve("wrong.jsonl").toFile());
+    assertThat(here.directory().resolve("wrong.jsonl")).content().hasLineCount(1);
+    assertThat(
+            Stream.of(
+                "/error",
+                "/arguments/0",
+                "/expected/tool_calls/0/arguments/x",
+                "/messages/0/content"))
+        .map(key -> wrong.at(key).asText())
+        .containsExactly("wrong arguments", "x", "8", "Go");
+    assertThat(wrong.at("/written/tool_calls")).isEqualTo(calls());
+    assertThat(here.run(2, evaluate)).contains("not overwritten");
+    assertThat(here.run(0, "predict --model ~run --data ~wrong.jsonl --out ~again.jsonl"))
+        .contains("1 of 1");
+    assertThat(here.run(0, "evaluate --model ~run --data ~log.jsonl --answers 2"))
+        .contains("Generated answers: 2 of 20", "f: x", "less the base's");
   }
 
   @Test

@@ -1,75 +1,96 @@
 package io.tributary.cli.evaluate;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.cli.evaluate.GeneratedScores.Share;
-import io.tributary.training.chat.ToolCall;
-import io.tributary.training.scoring.GeneratedAnswer;
-import java.util.ArrayList;
+import io.tributary.cli.evaluate.Answered.Pair;
+import io.tributary.training.scoring.RightShares;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How well a model calls tools. The components are keys of the JSON. The first three count the
- * answers that should call a tool, and the last one those that have tools and should call none.
+ * answers that should call a tool, and the fourth those that have tools and should call none.
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record CallScores(
     @Nullable Share rightCalls,
     @Nullable Share rightTools,
     @Nullable Share missed,
-    @Nullable Share unwanted) {
-  /** The calls of one answer. Neither their order nor that of their arguments matters. */
-  record Calls(List<ToolCall> expected, List<ToolCall> written) {
-    boolean haveRightTools() {
-      return match((one, other) -> one.name().equals(other.name()));
-    }
+    @Nullable Share unwanted,
+    SortedMap<String, OfTool> tools) {
+  /**
+   * Of one tool.
+   *
+   * @param rightCalls among its expected calls
+   * @param arguments among its written calls that have the argument, or should
+   */
+  record OfTool(Share rightCalls, SortedMap<String, Share> arguments) {}
 
-    boolean areRight() {
-      return match((one, other) ->
-          one.name().equals(other.name())
-              && new GeneratedAnswer(one.arguments(), other.arguments()).isSameJson());
-    }
-
-    private boolean match(BiPredicate<ToolCall, ToolCall> same) {
-      List<ToolCall> left = new ArrayList<>(written);
-      for (ToolCall wanted : expected) {
-        ToolCall found =
-            left.stream().filter(call -> same.test(wanted, call)).findFirst().orElse(null);
-        if (found == null) {
-          return false;
-        }
-        left.remove(found);
-      }
-      return left.isEmpty();
-    }
-  }
-
-  static CallScores of(List<Calls> answers) {
-    List<Calls> wanted = answers.stream().filter(calls -> !calls.expected.isEmpty()).toList();
-    List<Calls> others = answers.stream().filter(calls -> calls.expected.isEmpty()).toList();
+  static CallScores of(List<Answered> answers) {
+    List<Answered> wanted = wanted(answers);
+    List<Answered> others = answers.stream().filter(each -> each.expected().isEmpty()).toList();
     return new CallScores(
-        share(wanted, Calls::areRight),
-        share(wanted, Calls::haveRightTools),
-        share(wanted, calls -> calls.written.isEmpty()),
-        share(others, calls -> !calls.written.isEmpty()));
+        Share.of(wanted, Answered::hasRightCalls),
+        Share.of(wanted, Answered::hasRightTools),
+        Share.of(wanted, each -> each.written().isEmpty()),
+        Share.of(others, each -> !each.written().isEmpty()),
+        byTool(wanted));
   }
 
-  private static @Nullable Share share(List<Calls> answers, Predicate<Calls> counts) {
-    return answers.isEmpty() ? null : Share.of(answers.stream().map(counts::test));
+  private static List<Answered> wanted(List<Answered> answers) {
+    return answers.stream().filter(each -> !each.expected().isEmpty()).toList();
   }
 
-  List<List<Object>> rows(String suffix) {
-    List<List<Object>> rows = new ArrayList<>();
+  static RightShares rightCalls(List<Answered> answers) {
+    return Share.count(wanted(answers), Answered::record, Answered::hasRightCalls);
+  }
+
+  private static SortedMap<String, OfTool> byTool(List<Answered> answers) {
+    Map<String, RightShares> calls = new TreeMap<>();
+    Map<String, Map<String, RightShares>> arguments = new TreeMap<>();
+    for (Answered answer : answers) {
+      for (Pair pair : answer.pairs()) {
+        String tool = pair.expected().name();
+        calls.computeIfAbsent(tool, _ -> new RightShares()).add(answer.record(), pair.isRight());
+        Map<String, RightShares> own = arguments.computeIfAbsent(tool, _ -> new TreeMap<>());
+        pair.arguments()
+            .forEach((key, right) ->
+                own.computeIfAbsent(key, _ -> new RightShares()).add(answer.record(), right));
+      }
+    }
+    SortedMap<String, OfTool> tools = new TreeMap<>();
+    calls.forEach((tool, counts) -> {
+      SortedMap<String, Share> own = new TreeMap<>();
+      arguments.getOrDefault(tool, Map.of()).forEach((key, each) -> own.put(key, Share.of(each)));
+      tools.put(tool, new OfTool(Share.of(counts), own));
+    });
+    return tools;
+  }
+
+  /** Returns the shares of all tools together, by their titles. */
+  Map<String, Share> totals() {
+    Map<String, Share> rows = new LinkedHashMap<>();
     if (rightCalls != null && rightTools != null && missed != null) {
-      rows.add(rightCalls.row("right tool and arguments" + suffix));
-      rows.add(rightTools.row("right tool" + suffix));
-      rows.add(missed.row("missed call" + suffix));
+      rows.put("right tool and arguments", rightCalls);
+      rows.put("right tool", rightTools);
+      rows.put("missed call", missed);
     }
     if (unwanted != null) {
-      rows.add(unwanted.row("unwanted call" + suffix));
+      rows.put("unwanted call", unwanted);
     }
+    return rows;
+  }
+
+  /** The same for each tool and each of its arguments. */
+  Map<String, Share> details() {
+    Map<String, Share> rows = new LinkedHashMap<>();
+    tools.forEach((tool, own) -> {
+      rows.put(tool, own.rightCalls);
+      own.arguments.forEach((key, share) -> rows.put(tool + ": " + key, share));
+    });
     return rows;
   }
 }

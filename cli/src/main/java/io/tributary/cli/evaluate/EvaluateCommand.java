@@ -64,7 +64,7 @@ import picocli.CommandLine.Option;
       "  tributary evaluate --model run --data test.csv",
       "  tributary evaluate --model run --data test.csv --subgroups sex",
       "  tributary evaluate --model run --data mails.csv --text body --label kind",
-      "  tributary evaluate --model run --data chats.jsonl --output json"
+      "  tributary evaluate --model run --data chats.jsonl --errors wrong.jsonl"
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 final class EvaluateCommand extends Verb {
@@ -120,9 +120,16 @@ final class EvaluateCommand extends Verb {
       paramLabel = "N",
       description =
           "Conversations: generate and score so many answers, drawn at random. With 0, answer accuracy and three examples remain. Default: all, up to about "
-              + GeneratedScores.TOKENS
+              + AskedQuestions.TOKENS
               + " tokens.")
   private @Nullable Integer answers;
+
+  @Option(
+      names = "--errors",
+      paramLabel = "FILE",
+      description =
+          "Conversations: write each wrong answer to this file of JSON Lines, with its request, the expected answer and the kind of error.")
+  private @Nullable Path errors;
 
   @Mixin private ThinkOption thinking;
   @Mixin private TableOptions tables;
@@ -130,6 +137,7 @@ final class EvaluateCommand extends Verb {
 
   private Optional<String> misfit = Optional.empty();
   private Optional<GeneratedScores> generated = Optional.empty();
+  private List<Answered> answered = List.of();
   private final Counted shown = new Counted();
   private final ScoringProgress progress = shown::at;
   private final List<String> warnings = new ArrayList<>();
@@ -139,6 +147,10 @@ final class EvaluateCommand extends Verb {
   public Integer call() throws IOException {
     Require.that(
         answers == null || answers >= 0, "--answers is " + answers + " but must be 0 or more");
+    Require.that(
+        errors == null || answers == null || answers > 0,
+        "--errors needs generated answers: leave out --answers 0");
+    WrongAnswers wrong = errors == null ? null : new WrongAnswers(errors);
     AskedModel asked = thinking.appliedTo(AskedModel.at(model));
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     tables.defaultToDatasetOf(model);
@@ -158,6 +170,14 @@ final class EvaluateCommand extends Verb {
     generated.ifPresent(scored -> json.put("generated", scored.json()));
     if (answers != null && answers > 0 && generated.isEmpty()) {
       warn("--answers has no effect, because the data has no conversations");
+    }
+    if (wrong != null && generated.isEmpty()) {
+      warn("--errors has no effect, because the data has no conversations");
+    } else if (wrong != null) {
+      err()
+          .printf(
+              "Wrote %d wrong answers to %s. It holds your records.%n",
+              wrong.write(answered), errors);
     }
     json.put("warnings", warnings);
     int exitCode =
@@ -254,21 +274,50 @@ final class EvaluateCommand extends Verb {
     StoredConversations conversations =
         read instanceof SiteTexts own ? own.texts().conversations().orElse(null) : null;
     if (conversations != null) {
-      List<Question> questions = new ArrayList<>();
-      for (int record : ScoringSet.flat(texts.records())) {
-        Question.of(
-                conversations.get(record), grouped == null ? "" : grouped.subgroups().get(record))
-            .ifPresent(questions::add);
+      List<List<Question>> questions = new ArrayList<>();
+      List<int[]> records = texts.records();
+      for (int record = 0; record < records.size(); record++) {
+        for (int row : records.get(record)) {
+          String subgroup = grouped == null ? "" : grouped.subgroups().get(row);
+          questions.add(Question.of(conversations.get(row), record, subgroup));
+        }
       }
-      samples.addAll(
-          SampleAnswers.of(
-              asked, origin.isItsOwnBase() ? null : origin.firstWeights(), questions, progress));
-      if (!questions.isEmpty() && (answers == null || answers > 0)) {
-        generated =
-            Optional.of(new GeneratedScores(asked, questions, answers, progress, this::warn));
-      }
+      questions.removeIf(List::isEmpty);
+      generate(asked, origin.isItsOwnBase() ? null : origin.firstWeights(), questions);
     }
     return scores;
+  }
+
+  private void generate(
+      AskedModel asked, float @Nullable [] first, List<List<Question>> questions) {
+    AskedModel base =
+        first == null
+            ? null
+            : new AskedModel(asked.path(), asked.description(), () -> first, false);
+    samples.addAll(
+        SampleAnswers.of(asked, base, questions.stream().map(List::getLast).toList(), progress));
+    if (questions.isEmpty() || (answers != null && answers == 0)) {
+      return;
+    }
+    AskedQuestions drawn = AskedQuestions.draw(asked, questions, answers);
+    if (answers == null && drawn.questions().size() < drawn.total()) {
+      warn(
+          "a random %d of %d answers are generated: for all, state --answers %2$d"
+              .formatted(drawn.questions().size(), drawn.total()));
+    }
+    answered = drawn.ask(asked, progress);
+    long unfinished = answered.stream().filter(Answered::isUnfinished).count();
+    if (unfinished > 0) {
+      warn(
+          "%d of %d generated answers did not end within %d tokens, or their prompt did not fit. They are scored as they stand"
+              .formatted(unfinished, answered.size(), drawn.maxTokens()));
+    }
+    AskedQuestions calls = drawn.withTools();
+    List<Answered> ofBase =
+        (base == null || calls.questions().isEmpty())
+            ? List.of()
+            : calls.ask(base, progress.of("base"));
+    generated = Optional.of(new GeneratedScores(answered, ofBase, drawn.total()));
   }
 
   private TestScores score(

@@ -3,59 +3,28 @@ package io.tributary.cli.evaluate;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.client.predict.AskedModel;
-import io.tributary.client.predict.GenerationPredictor;
-import io.tributary.client.predict.Prediction;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;
-import io.tributary.common.scores.Interval;
 import io.tributary.common.store.Json;
-import io.tributary.training.chat.Message;
-import io.tributary.training.decode.GenerationSettings;
-import io.tributary.training.scoring.GeneratedAnswer;
-import io.tributary.training.scoring.ScoringProgress;
-import io.tributary.training.tokens.TextTokenizer;
+import io.tributary.training.scoring.Difference;
+import io.tributary.training.scoring.RightShares;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.IntSummaryStatistics;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Has a chat model write its answers to a test set, and scores them. */
+/**
+ * The scores of the answers that a chat model has written to a test set, beside its base's calls.
+ */
 final class GeneratedScores {
-  /**
-   * By default, the expected answers have about so many tokens in all, which takes minutes on a
-   * CPU.
-   */
-  static final int TOKENS = 20_000;
-
-  private static final int QUESTIONS_AT_ONCE = 64;
   private static final int SHOWN_FIELDS = 20;
-
-  /** The components are keys of the JSON. */
-  record Share(double value, int answers, Interval interval) {
-    static Share of(Stream<Boolean> outcomes) {
-      IntSummaryStatistics right = outcomes.mapToInt(each -> each ? 1 : 0).summaryStatistics();
-      return new Share(
-          right.getAverage(),
-          (int) right.getCount(),
-          Interval.wilson(right.getAverage(), (double) right.getCount()));
-    }
-
-    List<Object> row(String name) {
-      return Sheet.row(OneLine.of(name), Scores.shown(value, interval), answers);
-    }
-  }
-
-  private record Answered(Question question, Message reply) {}
 
   /**
    * The components are keys of the JSON. Those of texts count the answers that should call no tool,
@@ -64,155 +33,183 @@ final class GeneratedScores {
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Summary(
       @Nullable CallScores calls,
+      @Nullable CallScores baseCalls,
+      @Nullable Map<String, Object> rightCallsOverBase,
       @Nullable Share exactMatch,
       @Nullable Double rougeL,
       @Nullable Share validJson,
       @Nullable Share sameJson,
-      Map<String, Share> fields) {
-    static Summary of(List<Answered> all) {
-      List<CallScores.Calls> calls =
-          all.stream()
-              .filter(each ->
-                  !Message.toolsOf(each.question.messages()).isEmpty()
-                      || !each.question.answer().calls().isEmpty())
-              .map(each -> new CallScores.Calls(each.question.answer().calls(), each.reply.calls()))
-              .toList();
-      List<GeneratedAnswer> answers =
-          all.stream()
-              .filter(each -> each.question.answer().calls().isEmpty())
-              .map(each ->
-                  new GeneratedAnswer(
-                      withoutThinking(each.question.expected()),
-                      withoutThinking(each.reply.content())))
-              .toList();
-      List<GeneratedAnswer> json = answers.stream().filter(GeneratedAnswer::expectsJson).toList();
-      return new Summary(
-          calls.isEmpty() ? null : CallScores.of(calls),
-          answers.isEmpty() ? null : Share.of(answers.stream().map(GeneratedAnswer::isExact)),
-          answers.isEmpty()
-              ? null
-              : answers.stream().mapToDouble(GeneratedAnswer::rougeL).average().orElseThrow(),
-          json.isEmpty() ? null : Share.of(json.stream().map(GeneratedAnswer::isValidJson)),
-          json.isEmpty() ? null : Share.of(json.stream().map(GeneratedAnswer::isSameJson)),
-          json.stream()
-              .flatMap(answer -> answer.fields().entrySet().stream())
-              .collect(
-                  Collectors.groupingBy(
-                      Map.Entry::getKey,
-                      TreeMap::new,
-                      Collectors.collectingAndThen(
-                          Collectors.toList(),
-                          each -> Share.of(each.stream().map(Map.Entry::getValue))))));
-    }
+      Map<String, Share> fields) {}
 
-    List<List<Object>> rows(String suffix) {
-      List<List<Object>> rows = new ArrayList<>(calls == null ? List.of() : calls.rows(suffix));
-      if (exactMatch == null || rougeL == null) {
-        return rows;
+  /** Of the whole test set or a subgroup. */
+  private record Group(Summary summary, Optional<Difference> overBase) {
+    static Group of(List<Answered> all, List<Answered> ofBase) {
+      List<Answered> calls = all.stream().filter(each -> each.question().hasTools()).toList();
+      List<Answered> texts = all.stream().filter(each -> each.expected().isEmpty()).toList();
+      List<Answered> json = texts.stream().filter(each -> each.texts().expectsJson()).toList();
+      Map<String, RightShares> counts = new TreeMap<>();
+      for (Answered answer : json) {
+        answer
+            .texts()
+            .fields()
+            .forEach((key, right) ->
+                counts.computeIfAbsent(key, _ -> new RightShares()).add(answer.record(), right));
       }
-      rows.add(exactMatch.row("exact match" + suffix));
-      if (validJson != null && sameJson != null) {
-        rows.add(sameJson.row("same JSON" + suffix));
-        rows.add(validJson.row("valid JSON" + suffix));
-      }
-      rows.add(
-          Sheet.row(
-              OneLine.of("ROUGE-L" + suffix), Scores.shown(rougeL, null), exactMatch.answers()));
-      return rows;
+      Map<String, Share> fields = new TreeMap<>();
+      counts.forEach((key, each) -> fields.put(key, Share.of(each)));
+      Optional<Difference> overBase =
+          Optional.of(CallScores.rightCalls(ofBase))
+              .filter(base -> base.answers() > 0)
+              .map(CallScores.rightCalls(calls)::minus);
+      return new Group(
+          new Summary(
+              calls.isEmpty() ? null : CallScores.of(calls),
+              ofBase.isEmpty() ? null : CallScores.of(ofBase),
+              overBase.map(Difference::json).orElse(null),
+              Share.of(texts, each -> each.texts().isExact()),
+              texts.isEmpty()
+                  ? null
+                  : texts.stream()
+                      .mapToDouble(each -> each.texts().rougeL())
+                      .average()
+                      .orElseThrow(),
+              Share.of(json, each -> each.texts().isValidJson()),
+              Share.of(json, each -> each.texts().isSameJson()),
+              fields),
+          overBase);
     }
   }
 
-  private final Summary all;
-  private final Map<String, Summary> subgroups = new TreeMap<>();
+  private final int asked;
+  private final int total;
+  private final boolean hasBase;
+  private final Group all;
+  private final Map<String, Group> subgroups = new TreeMap<>();
 
   /**
-   * Takes at least one question, and how many to ask; null for as many as {@link #TOKENS} allows.
+   * Takes at least one answer.
+   *
+   * @param ofBase its answers to the questions with tools; empty if it was not asked
+   * @param total the questions of the test set
    */
-  GeneratedScores(
-      AskedModel model,
-      List<Question> questions,
-      @Nullable Integer most,
-      ScoringProgress progress,
-      Consumer<String> warn) {
-    List<Question> asked = new ArrayList<>(questions);
-    Collections.shuffle(asked, new Random(0));
-    IntSummaryStatistics lengths = new IntSummaryStatistics();
-    try (TextTokenizer words = model.openTokenizer()) {
-      for (int i = 0;
-          i < asked.size() && (most == null ? lengths.getSum() < TOKENS : i < most);
-          i++) {
-        lengths.accept(words.encode(asked.get(i).expected()).length + 1);
-      }
-    }
-    int count = (int) lengths.getCount();
-    if (most == null && count < asked.size()) {
-      warn.accept(
-          "answers are generated for a random %d of %d conversations: for all, state --answers %2$d"
-              .formatted(count, asked.size()));
-    }
-    // A needless call may be longer than every expected answer, and must still be counted.
-    int least =
-        asked.stream().anyMatch(each -> Message.useTools(each.messages()))
-            ? GenerationPredictor.MAX_TOKENS
-            : 1;
-    int maxTokens = Math.min(GenerationSettings.MAX_LENGTH, Math.max(least, 2 * lengths.getMax()));
-    List<GenerationPredictor.Reply> written = new ArrayList<>();
-    Map<String, List<Answered>> groups = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    try (GenerationPredictor predictor = new GenerationPredictor(model, true, maxTokens)) {
-      for (int first = 0; first < count; first += QUESTIONS_AT_ONCE) {
-        progress.at("generating answer", first, count);
-        written.addAll(
-            predictor.answerAll(
-                asked.subList(first, Math.min(count, first + QUESTIONS_AT_ONCE)).stream()
-                    .map(Question::messages)
-                    .toList()));
-      }
-      for (int i = 0; i < count; i++) {
-        Question question = asked.get(i);
-        groups
-            .computeIfAbsent(question.subgroup(), any -> new ArrayList<>())
-            .add(new Answered(question, written.get(i).message()));
-      }
-    }
-    long unfinished =
-        written.stream()
-            .map(GenerationPredictor.Reply::prediction)
-            .filter(answer ->
-                answer instanceof Prediction.Unanswered || GenerationPredictor.isCutOff(answer))
-            .count();
-    if (unfinished > 0) {
-      warn.accept(
-          "%d of %d generated answers did not end within %d tokens, or their prompt did not fit. They are scored as they stand"
-              .formatted(unfinished, count, maxTokens));
-    }
-    all = Summary.of(groups.values().stream().flatMap(List::stream).toList());
+  GeneratedScores(List<Answered> answers, List<Answered> ofBase, int total) {
+    this.asked = answers.size();
+    this.total = total;
+    this.hasBase = !ofBase.isEmpty();
+    this.all = Group.of(answers, ofBase);
+    Map<String, List<Answered>> groups = bySubgroup(answers);
+    Map<String, List<Answered>> groupsOfBase = bySubgroup(ofBase);
     if (groups.size() > 1) {
-      groups.forEach(
-          (name, own) -> subgroups.put(name.isBlank() ? "(empty)" : name, Summary.of(own)));
+      groups.forEach((name, own) ->
+          subgroups.put(
+              name.isBlank() ? "(empty)" : name,
+              Group.of(own, groupsOfBase.getOrDefault(name, List.of()))));
     }
   }
 
-  /** Some formats open the think block in the prompt, so an answer has only its end. */
-  private static String withoutThinking(String answer) {
-    return answer.replaceFirst("(?s)^.*?</think>", "");
+  private static Map<String, List<Answered>> bySubgroup(List<Answered> answers) {
+    return answers.stream()
+        .collect(
+            Collectors.groupingBy(
+                each -> each.question().subgroup(),
+                () -> new TreeMap<>(String.CASE_INSENSITIVE_ORDER),
+                Collectors.toList()));
   }
 
   JsonNode json() {
-    return Json.MAPPER
-        .<ObjectNode>valueToTree(all)
-        .set("subgroups", Json.MAPPER.valueToTree(subgroups));
+    ObjectNode json =
+        Json.MAPPER.<ObjectNode>valueToTree(all.summary).put("asked", asked).put("of", total);
+    ObjectNode groups = json.putObject("subgroups");
+    subgroups.forEach((name, own) -> groups.set(name, Json.MAPPER.valueToTree(own.summary)));
+    return json;
   }
 
   String text() {
-    List<List<Object>> rows = all.rows("");
-    all.fields().entrySet().stream()
+    List<List<Object>> rows = rows(all.summary, "");
+    all.summary.fields.entrySet().stream()
         .sorted(Comparator.comparingInt(field -> -field.getValue().answers()))
         .limit(SHOWN_FIELDS)
-        .forEach(field -> rows.add(field.getValue().row("field " + field.getKey())));
-    subgroups.forEach((name, own) -> rows.addAll(own.rows(" in " + name)));
-    return new Sheet(
-            List.of(
-                new Sheet.Table("Generated answers", List.of("score", "model", "answers"), rows)))
-        .terminal();
+        .forEach(field -> rows.add(row("field " + field.getKey(), field.getValue(), null)));
+    Map<String, Group> compared = new LinkedHashMap<>(Map.of("in all", all));
+    subgroups.forEach((name, own) -> {
+      rows.addAll(rows(own.summary, " in " + name));
+      compared.put("in " + name, own);
+    });
+    List<Sheet.Section> tables = new ArrayList<>();
+    tables.add(
+        table("Generated answers: %d of %d".formatted(asked, total), "score", "answers", rows));
+    List<List<Object>> details = rowsOfCalls(all.summary, CallScores::details, "");
+    if (!details.isEmpty()) {
+      tables.add(table("Right calls by tool and argument", "tool", "calls", details));
+    }
+    List<List<Object>> differences = new ArrayList<>();
+    compared.forEach((name, own) ->
+        own.overBase.ifPresent(difference ->
+            differences.add(
+                Sheet.row(
+                    OneLine.of(name),
+                    difference.estimate().signed(),
+                    difference.verdict().toString()))));
+    if (!differences.isEmpty()) {
+      tables.add(
+          new Sheet.Table(
+              "Right tool and arguments, less the base's",
+              List.of("where", "difference (95% CI)", "the model is"),
+              differences));
+    }
+    return new Sheet(tables).terminal();
+  }
+
+  private Sheet.Table table(String title, String first, String last, List<List<Object>> rows) {
+    return new Sheet.Table(
+        title,
+        hasBase ? List.of(first, "model", "base", last) : List.of(first, "model", last),
+        rows);
+  }
+
+  private List<List<Object>> rowsOfCalls(
+      Summary summary, Function<CallScores, Map<String, Share>> shares, String suffix) {
+    Map<String, Share> ofBase =
+        summary.baseCalls == null ? Map.of() : shares.apply(summary.baseCalls);
+    List<List<Object>> rows = new ArrayList<>();
+    if (summary.calls != null) {
+      shares
+          .apply(summary.calls)
+          .forEach((name, own) -> rows.add(row(name + suffix, own, ofBase.get(name))));
+    }
+    return rows;
+  }
+
+  private List<List<Object>> rows(Summary summary, String suffix) {
+    List<List<Object>> rows = rowsOfCalls(summary, CallScores::totals, suffix);
+    if (summary.exactMatch == null || summary.rougeL == null) {
+      return rows;
+    }
+    rows.add(row("exact match" + suffix, summary.exactMatch, null));
+    if (summary.validJson != null && summary.sameJson != null) {
+      rows.add(row("same JSON" + suffix, summary.sameJson, null));
+      rows.add(row("valid JSON" + suffix, summary.validJson, null));
+    }
+    rows.add(
+        row(
+            "ROUGE-L" + suffix,
+            Scores.shown(summary.rougeL, null),
+            null,
+            summary.exactMatch.answers()));
+    return rows;
+  }
+
+  private List<Object> row(String name, Share own, @Nullable Share ofBase) {
+    return row(name, own.text(), ofBase, own.answers());
+  }
+
+  private List<Object> row(String name, String own, @Nullable Share ofBase, int answers) {
+    return hasBase
+        ? Sheet.row(
+            OneLine.of(name),
+            own,
+            ofBase == null ? "-" : Scores.shown(ofBase.value(), null),
+            answers)
+        : Sheet.row(OneLine.of(name), own, answers);
   }
 }

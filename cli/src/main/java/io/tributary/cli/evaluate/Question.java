@@ -4,18 +4,30 @@ import io.tributary.common.store.Json;
 import io.tributary.training.chat.Message;
 import io.tributary.training.chat.ToolCall;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** A test conversation's last learned answer, and the messages before it. */
-record Question(List<Message> messages, Message answer, String subgroup) {
-  /** Empty if no learned answer follows a user's message or a tool's result. */
-  static Optional<Question> of(List<Message> all, String subgroup) {
-    return IntStream.range(1, all.size())
-        .filter(at -> all.get(at).learned() && all.get(at - 1).role().asks())
-        .boxed()
-        .reduce((earlier, later) -> later)
-        .map(at -> new Question(all.subList(0, at), all.get(at), subgroup));
+/**
+ * A learned answer of a test conversation, and the true messages before it.
+ *
+ * @param record the same for all questions of one conversation, or of one person
+ */
+record Question(List<Message> messages, Message answer, int record, String subgroup) {
+  /**
+   * Returns each answer that calls a tool, and the last one. A log usually ends with a sentence.
+   */
+  static List<Question> of(List<Message> all, int record, String subgroup) {
+    int[] answers =
+        IntStream.range(1, all.size())
+            .filter(at -> all.get(at).learned() && all.get(at - 1).role().asks())
+            .toArray();
+    return IntStream.of(answers)
+        .filter(at -> !all.get(at).calls().isEmpty() || at == answers[answers.length - 1])
+        .mapToObj(at -> new Question(all.subList(0, at), all.get(at), record, subgroup))
+        .toList();
+  }
+
+  boolean hasTools() {
+    return !Message.toolsOf(messages).isEmpty() || !answer.calls().isEmpty();
   }
 
   String expected() {

@@ -38,16 +38,12 @@ final class SampleAnswers {
 
   /** Asks questions that are spread evenly over these. */
   static List<Sample> of(
-      AskedModel model, float @Nullable [] before, List<Question> all, ScoringProgress progress) {
+      AskedModel model, @Nullable AskedModel before, List<Question> all, ScoringProgress progress) {
     int count = Math.min(QUESTIONS, all.size());
     List<Question> asked =
         IntStream.range(0, count).mapToObj(i -> all.get(i * all.size() / count)).toList();
     progress.at("answering question", 0, count);
-    List<String> old =
-        before == null
-            ? null
-            : answers(
-                new AskedModel(model.path(), model.description(), () -> before, false), asked);
+    List<String> old = before == null ? null : answers(before, asked);
     List<String> now = answers(model, asked);
     return IntStream.range(0, count)
         .mapToObj(i ->

@@ -65,16 +65,18 @@ public record Difference(Metric metric, Estimate estimate, double p, boolean neg
   /** The JSON of several, by their scores' names. */
   public static Map<String, Object> fields(Collection<Difference> differences) {
     Map<String, Object> all = new LinkedHashMap<>();
-    for (Difference each : differences) {
-      Map<String, Object> json = new LinkedHashMap<>();
-      json.put("value", each.estimate.value());
-      if (each.estimate.interval() != null) {
-        json.put("interval", each.estimate.interval());
-      }
-      json.put("p", each.p);
-      json.put("verdict", each.verdict().toString());
-      all.put(each.metric.key(), json);
-    }
+    differences.forEach(each -> all.put(each.metric.key(), each.json()));
     return all;
+  }
+
+  public Map<String, Object> json() {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("value", estimate.value());
+    if (estimate.interval() != null) {
+      json.put("interval", estimate.interval());
+    }
+    json.put("p", p);
+    json.put("verdict", verdict().toString());
+    return json;
   }
 }

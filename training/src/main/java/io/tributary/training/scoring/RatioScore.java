@@ -40,6 +40,13 @@ final class RatioScore {
     }
   }
 
+  /** Takes each record's two sums. */
+  RatioScore(Metric metric, double[] numerators, double[] denominators) {
+    this.metric = metric;
+    this.numerators = numerators;
+    this.denominators = denominators;
+  }
+
   private void add(int record, ScoredExample example) {
     if (metric == Metric.ANSWER_ACCURACY) {
       RightAnswers answers = example.answers();
