@@ -3,9 +3,13 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.store.Json;
 import io.tributary.coordinator.job.JobSummary;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.training.jinja.Template;
+import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.pretrained.ChatFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -13,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,6 +109,28 @@ class ChatTest extends ExampleFederation {
     job("from: bare");
     simulate("~sites/south/a.csv --sites 2");
     assertThat(printed(ANSWER + "q7")).isEqualTo("ok\n");
+  }
+
+  @Test
+  void aSecondTemplateWritesTheConversationsThatHaveTools() throws IOException {
+    Path settings =
+        TinyChatModel.write(directory.resolve("two"), "").resolve("tokenizer_config.json");
+    String forTools = "{{ tools[0].function.name ~ '!' }}" + TinyChatModel.TEMPLATE;
+    ObjectNode keys = Json.MAPPER.readValue(settings.toFile(), ObjectNode.class);
+    keys.putArray("chat_template")
+        .add(Json.MAPPER.valueToTree(Map.of("name", "default", "template", TinyChatModel.TEMPLATE)))
+        .add(Json.MAPPER.valueToTree(Map.of("name", "tool_use", "template", forTools)));
+    Json.MAPPER.writeValue(settings.toFile(), keys);
+    job("from: two");
+    Template both =
+        new Template(
+            ChatFiles.of(JobFiles.read(directory.resolve("job.yaml")).model().base())
+                .templateWithTools()
+                .orElseThrow());
+    List<?> asked = List.of(Map.of("role", "user", "content", "q"));
+    List<?> tools = List.of(Map.of("function", Map.of("name", "ring")));
+    assertThat(both.render(Map.of("messages", asked, "tools", tools), 0))
+        .isEqualTo("ring!" + both.render(Map.of("messages", asked), 0));
   }
 
   @Test

@@ -29,9 +29,7 @@ final class OpenAiMessages {
         messages,
         "messages",
         place -> {
-          if (!place.key().equals("name")) { // it is in no chat template
-            throw ApiException.unsupported(place.entry() + "." + place.key(), "leave it out");
-          }
+          throw ApiException.unsupported(place.entry() + "." + place.key(), "leave it out");
         });
   }
 

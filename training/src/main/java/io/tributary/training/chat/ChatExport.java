@@ -23,10 +23,14 @@ public final class ChatExport {
   /** The job's format, unless the model's own template writes the same. */
   private final Optional<ChatFormat> stated;
 
+  private final Optional<String> source;
+
   public ChatExport(TextModelConfig model, ChatFiles files, ChatHabits habits) {
     this.files = files;
     this.habits = habits;
-    boolean learnedPlain = habits.callsTools() && files.template().isEmpty();
+    // A format has learned nothing from a second template for tools.
+    this.source = ChatFormats.ofJob(model).isEmpty() ? files.templateWithTools() : files.template();
+    boolean learnedPlain = habits.callsTools() && source.isEmpty();
     this.stated =
         ChatFormats.ofJob(model)
             .or(() -> Optional.ofNullable(learnedPlain ? ChatFormats.plain(files) : null))
@@ -35,10 +39,10 @@ public final class ChatExport {
   }
 
   private boolean isOwn(ChatFormat format) {
-    if (files.template().isEmpty()) {
+    if (source.isEmpty()) {
       return false;
     }
-    ChatTemplate own = own(files.template().orElseThrow()).whole();
+    ChatTemplate own = own(source.orElseThrow()).whole();
     ChatTemplate ofJob = FormatTemplate.toRun(format);
     Message padded = Message.of(Role.USER, " \nWhy?\n ");
     return Stream.of(
@@ -60,8 +64,7 @@ public final class ChatExport {
     Optional<String> template =
         chat.stated.isPresent()
             ? Optional.of(chat.template())
-            : chat.files
-                .template()
+            : chat.source
                 .filter(source -> !chat.forTools(source).isEmpty())
                 .map(source -> chat.forTools(source) + source);
     if (template.isEmpty()) {
@@ -97,10 +100,7 @@ public final class ChatExport {
         + stated
             .map(habits.thinks() ? FormatTemplate::inBothModes : FormatTemplate::of)
             .or(() ->
-                files
-                    .template()
-                    .map(source ->
-                        forTools(source) + unlessRefused(own(source)::fixed).orElse(source)))
+                source.map(text -> forTools(text) + unlessRefused(own(text)::fixed).orElse(text)))
             .orElseGet(() -> FormatTemplate.of(ChatFormats.plain(files)));
   }
 
@@ -112,7 +112,7 @@ public final class ChatExport {
   }
 
   private Optional<ChatSyntax> ofChatModel() {
-    return stated.isPresent() || files.template().isPresent() ? syntax() : Optional.empty();
+    return stated.isPresent() || source.isPresent() ? syntax() : Optional.empty();
   }
 
   /** What a conversation begins with; empty for a model that was not made for conversations. */

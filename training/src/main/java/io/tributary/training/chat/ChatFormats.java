@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class ChatFormats {
   private static final Logger LOG = LoggerFactory.getLogger(ChatFormats.class);
   private static final String ADVICE =
-      ": state model.chat-format in the job (docs/reference/conversations.md)";
+      ": state model.chat-format in the job, such as plain (docs/reference/conversations.md)";
 
   private ChatFormats() {}
 
@@ -87,7 +87,7 @@ public final class ChatFormats {
   /** Without a format, it takes the model's template, and without that the plain format. */
   static ChatSyntax syntax(@Nullable ChatFormat format, ChatFiles files) {
     Collection<String> added = files.tokenizer().added().values();
-    String source = files.template().orElse(null);
+    String source = files.templateWithTools().orElse(null);
     if (format != null || source == null) {
       return syntax(ToolFormats.completed(format == null ? plain(files) : format, files), added);
     }
@@ -116,6 +116,7 @@ public final class ChatFormats {
   /** A site runs a template only if the job says so. */
   static void requireOneAtSite(BaseModel base, ChatFiles files) {
     if (!base.chats() && files.template().isPresent()) {
+      var _ = syntax(null, files); // says why, if the template is of no use
       throw UserErrorException.usage(
           "this site has conversations, but the job has no chat format, and does not use the chat template of "
               + base

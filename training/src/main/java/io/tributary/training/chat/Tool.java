@@ -58,8 +58,11 @@ public record Tool(String name, String definition) {
     return new Tool(ToolCall.nameOf(definition.path("function"), "a tool"), text);
   }
 
-  /** Whether arguments fit its schema. */
+  /** Whether arguments fit its schema. Huge ones are not checked, which could take hours. */
   boolean takes(String arguments) {
+    if (arguments.length() > MAX_CHARACTERS) {
+      return true;
+    }
     if (SCHEMAS.size() > KEPT_SCHEMAS) {
       SCHEMAS.clear();
     }

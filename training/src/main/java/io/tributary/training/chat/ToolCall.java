@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.store.Json;
-import io.tributary.training.grammar.JsonSchema;
 import io.tributary.training.jinja.PythonJson;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +53,7 @@ public record ToolCall(String name, String arguments) {
     arguments = arguments.isTextual() ? parsed(arguments.asText()) : arguments;
     if (!arguments.isObject()) {
       throw new IllegalArgumentException(
-          "the arguments of a call of %s are no JSON object of at most %d levels"
+          "the arguments of a call of %s are no JSON object: they are cut off, broken, or over %d levels deep"
               .formatted(OneLine.of(name), MAX_DEPTH));
     }
     return new ToolCall(name, written(arguments, "a call's arguments"));

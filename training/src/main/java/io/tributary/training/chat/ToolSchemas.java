@@ -35,7 +35,8 @@ final class ToolSchemas {
     String type = tool.path("type").asText("function");
     if (!List.of("function", "custom").contains(type)) {
       throw new IllegalArgumentException(
-          "a tool has the type %s, but only functions are read".formatted(OneLine.of(type, 40)));
+          "a tool has the type %s, but only functions are read: remove it"
+              .formatted(OneLine.of(type, 40)));
     }
     ObjectNode whole = Json.MAPPER.createObjectNode().put("type", "function");
     ObjectNode function = whole.putObject("function");

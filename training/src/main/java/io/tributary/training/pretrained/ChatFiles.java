@@ -52,11 +52,28 @@ public final class ChatFiles {
       return Optional.of(
           new String(files.read(TokenizerSettings.TEMPLATE), StandardCharsets.UTF_8));
     }
+    return named("default");
+  }
+
+  /** The same, but with tools the one named tool_use, if there is one, as transformers chooses. */
+  public Optional<String> templateWithTools() {
+    return template()
+        .map(usual ->
+            named("tool_use")
+                .filter(other -> !other.equals(usual) && !files.has(TokenizerSettings.TEMPLATE))
+                .map(other ->
+                    "{%% if tools %%}%s{%% else %%}%s{%% endif %%}"
+                        .formatted(
+                            other.replaceFirst("\n\\z", ""), usual.replaceFirst("\n\\z", "")))
+                .orElse(usual));
+  }
+
+  private Optional<String> named(String name) {
     JsonNode stated = files.json(SourceFiles.TOKENIZER_CONFIG).keys().path("chat_template");
     return (stated.isArray()
             ? stated
                 .valueStream()
-                .filter(each -> each.path("name").asText().equals("default"))
+                .filter(each -> each.path("name").asText().equals(name))
                 .map(each -> each.path("template"))
             : Stream.of(stated))
         .filter(JsonNode::isTextual)

@@ -1,8 +1,10 @@
 package io.tributary.client.data.conversations;
 
+import com.fasterxml.jackson.core.JsonToken;
 import io.tributary.client.data.ChatColumns;
 import io.tributary.client.data.cells.Vocabulary;
 import io.tributary.client.data.files.DataErrors;
+import io.tributary.client.data.files.JsonRows;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -27,15 +29,27 @@ public final class ChatColumnNames {
       Map.of("chosen", "rejected", "preferred_output", "non_preferred_output");
 
   static final String REQUEST = "request";
+  static final String RESPONSE = "response";
 
   /** The prompt and the answer of a gateway's log, and of xLAM, which also has tools. */
-  static final Map<String, String> LOGGED = Map.of(REQUEST, "response", "query", "answers");
+  static final Map<String, String> LOGGED = Map.of(REQUEST, RESPONSE, "query", "answers");
 
   private static final List<String> CONTEXTS = List.of("input", "context");
 
   private static final List<String> SYSTEMS = List.of("system", "system_prompt");
 
   private ChatColumnNames() {}
+
+  /** The columns of a row. OpenAI's responses have a prompt of null beside their input. */
+  public static Optional<ChatColumns> among(ChatColumns stated, Map<String, JsonRows.Value> row) {
+    List<String> names =
+        row.entrySet().stream()
+            .filter(cell ->
+                !(cell.getKey().equals("prompt") && cell.getValue().kind() == JsonToken.VALUE_NULL))
+            .map(Map.Entry::getKey)
+            .toList();
+    return among(stated, names).or(() -> among(stated, row.keySet()));
+  }
 
   /**
    * The columns of a row with these names: the stated ones, or else the usual ones if it has them.

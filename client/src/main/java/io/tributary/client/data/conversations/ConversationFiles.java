@@ -139,7 +139,7 @@ public final class ConversationFiles {
           rows,
           (in, line, row) -> {
             boolean is =
-                ChatColumnNames.among(ChatColumns.USUAL, row.keySet())
+                ChatColumnNames.among(ChatColumns.USUAL, row)
                     .filter(columns -> isOne(row, columns))
                     .isPresent();
             if (is || seen.incrementAndGet() == SAMPLED_ROWS) {

@@ -42,6 +42,9 @@ public final class ConversationRow {
   private final List<Turn> messages = new ArrayList<>();
   private List<Tool> tools = List.of();
 
+  /** Whether it has a request, which is all that the model saw, whatever else was logged. */
+  private boolean isLogged;
+
   /** What is remarked of single messages, each once for the row. */
   private final Set<String> ofMessages = new LinkedHashSet<>();
 
@@ -58,12 +61,13 @@ public final class ConversationRow {
       Map<String, JsonRows.Value> row, ChatColumns stated, List<String> beside, RowRemarks remarks)
       throws BadTextException {
     ChatColumns columns =
-        ChatColumnNames.among(stated, row.keySet())
+        ChatColumnNames.among(stated, row)
             .orElseThrow(() -> new BadTextException("the row " + hasNone(row.keySet())));
-    List<Message> messages = messages(row, columns, remarks);
+    ConversationRow read = new ConversationRow(row);
+    List<Message> messages = read.messages(columns, remarks);
     if (stated.prompt() == null
         && columns.prompt() != null
-        && !columns.prompt().contains(ChatColumnNames.REQUEST) // it holds all that the model saw
+        && !read.isLogged
         && row.size() > ChatColumnNames.names(columns).size()) {
       List<String> unread = unread(row.keySet(), columns, beside);
       if (!unread.isEmpty()) {
@@ -77,23 +81,32 @@ public final class ConversationRow {
         .flatMap(call -> call.misfit(Message.toolsOf(messages)).stream())
         .distinct()
         .forEach(misfit -> remarks.add(misfit + ". The row is learned as it is"));
+    if (!Message.useTools(messages)
+        && messages.stream()
+            .anyMatch(each -> each.learned() && each.content().contains("</tool_call>"))) {
+      remarks.add(
+          "an answer has <tool_call> tags, but the row has no tools, so they are learned as text");
+    }
     return messages;
   }
 
   public static List<Message> messages(
       Map<String, JsonRows.Value> row, ChatColumns columns, RowRemarks remarks)
       throws BadTextException {
-    ConversationRow read = new ConversationRow(row);
+    return new ConversationRow(row).messages(columns, remarks);
+  }
+
+  private List<Message> messages(ChatColumns columns, RowRemarks remarks) throws BadTextException {
     try {
-      read.addAll(columns, remarks);
-      for (Turn turn : read.messages) {
+      addAll(columns, remarks);
+      for (Turn turn : messages) {
         if (turn.text().indexOf('\0') >= 0) { // as in UTF-16 that is read as UTF-8
           throw turn.place()
               .at("")
               .error("holds a NUL character: state data.encoding, or mend the row");
         }
       }
-      return Dialogue.of(read.messages, read.tools);
+      return Dialogue.of(messages, tools);
     } catch (IllegalArgumentException e) {
       throw new BadTextException(String.valueOf(e.getMessage()));
     }
@@ -129,6 +142,12 @@ public final class ConversationRow {
     Optional<String> rejected = ChatColumnNames.rejected(columns, row.keySet());
     if (columns.messages() != null) {
       addList(columns.messages(), true);
+      if (JsonRows.value(row, ChatColumnNames.RESPONSE) != null
+          && Exchanges.body(cell(ChatColumnNames.RESPONSE)).isObject()
+          && !messages.isEmpty()
+          && messages.getLast().role().asks()) { // the row itself is the request
+        addResponse(ChatColumnNames.RESPONSE);
+      }
     } else if (rejected.isPresent()) {
       addPreferred(columns, rejected.get());
       remarks.add(
@@ -157,7 +176,8 @@ public final class ConversationRow {
     String key = column.strip().toLowerCase(Locale.ROOT).replaceFirst("\\.(bytes|path|url)$", "");
     JsonNode value = cell(column);
     String word = value.asText().strip();
-    if (TOOL_COLUMNS.contains(key) && !tools.isEmpty()) {
+    boolean isSetting = key.equals("thinking") && value.has("type"); // of Anthropic's requests
+    if (isSetting || (TOOL_COLUMNS.contains(key) && !tools.isEmpty())) {
       return;
     } else if (UNSUPPORTED.contains(key) || MEDIA.contains(key)) {
       if (!value.isEmpty()) {
@@ -306,13 +326,15 @@ public final class ConversationRow {
     JsonNode answer = cell(column);
     JsonNode json = tools.isEmpty() && !column.equals("output") ? answer : json(answer);
     boolean hasItems = json.path(0).has("type") && TurnReader.isOne(json.path(0));
-    boolean isLogged = isRequest(columns);
-    addPrompt(columns, isLogged || hasItems);
+    isLogged = hasItems || isRequest(columns);
+    addPrompt(columns, isLogged);
     boolean followsMessages = answer.isArray() && cell(columns.prompt().get(0)).isArray();
-    if (isLogged && Exchanges.body(answer).isObject()) {
-      addResponse(Exchanges.body(answer), column);
-    } else if (hasItems) {
+    if (hasItems) {
       messages.addAll(turnsOf(json, column, true));
+    } else if (isLogged && (column.equals(ChatColumnNames.RESPONSE) || answer.isObject())) {
+      addResponse(column);
+    } else if (TurnReader.isOne(answer)) {
+      messages.addAll(turnsOf(Json.MAPPER.createArrayNode().add(answer), column, true));
     } else if (!tools.isEmpty() && areCalls(json)) {
       JsonNode calls =
           Json.MAPPER
@@ -333,9 +355,16 @@ public final class ConversationRow {
     }
   }
 
-  private void addResponse(JsonNode response, String column) {
-    boolean unfinished = Exchanges.isUnfinished(response);
-    List<Turn> answer = unfinished ? List.of() : turnsOf(Exchanges.answer(response), column, true);
+  private void addResponse(String column) throws BadTextException {
+    boolean failed =
+        Stream.of("status", "status_code")
+            .map(key -> JsonRows.value(row, key))
+            .anyMatch(status -> status != null && status.cell().matches("[45]\\d\\d"));
+    JsonNode response = Exchanges.body(cell(column));
+    List<Turn> answer =
+        (failed || TurnReader.isEmpty(cell(column)) || Exchanges.isUnfinished(response))
+            ? List.of()
+            : turnsOf(Exchanges.answer(response), column, true);
     if (answer.isEmpty()) {
       ofMessages.add("the response has failed or was cut off, so it is not learned");
     }

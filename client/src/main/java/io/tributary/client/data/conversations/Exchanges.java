@@ -37,8 +37,8 @@ final class Exchanges {
   /** Returns a response's message or items; none if the request has failed. */
   static JsonNode answer(JsonNode body) {
     JsonNode message = body.at("/choices/0/message");
-    if (body.hasNonNull("role") && body instanceof ObjectNode anthropics) {
-      message = anthropics.deepCopy().retain("role", "content");
+    if (body.hasNonNull("role") && body instanceof ObjectNode whole) { // as Anthropic's is
+      message = whole.deepCopy().remove(List.of("model", "usage", "stop_reason", "stop_sequence"));
     }
     if (message.isObject()) {
       return Json.MAPPER.createArrayNode().add(message);
@@ -46,7 +46,7 @@ final class Exchanges {
       return body.path("output");
     }
     throw new IllegalArgumentException(
-        "the response has neither choices with a message, nor content, nor output: log it whole, and not as a stream");
+        "the response is no JSON object with choices, content, output or error: log it whole and not as a stream, or remove the row");
   }
 
   static boolean isUnfinished(JsonNode body) {

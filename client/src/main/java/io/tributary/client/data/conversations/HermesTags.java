@@ -21,6 +21,8 @@ final class HermesTags {
   private static final String CALL = "tool_call";
   private static final String RESULT = "tool_response";
   private static final Pattern TOOLS = Pattern.compile("<tools>\\s*+(?=[\\[{])");
+  private static final Pattern ANNOUNCEMENT =
+      Pattern.compile("(?<![^.\\n])[^.\\n]{0,200}<tools> ?</tools>[^.\\n]{0,200}\\.?");
   private static final String TOOLS_END = "</tools>";
   private static final Set<String> KEYS_OF_RESULT = Set.of("name", "content", "tool_call_id");
 
@@ -78,7 +80,7 @@ final class HermesTags {
     // What follows usually teaches Hermes's form of a call, which need not be the model's.
     String after = text.substring(end + TOOLS_END.length()).strip();
     String kept =
-        (text.substring(0, opening.start()).strip()
+        (ANNOUNCEMENT.matcher(text.substring(0, opening.start())).replaceAll("").strip()
                 + (after.contains("<" + CALL + ">") ? "" : "\n\n" + after))
             .strip();
     if (!kept.isEmpty()) {

@@ -63,7 +63,7 @@ public final class TurnReader {
               WEIGHTS,
               VERDICTS,
               List.of(
-                  "role from content value text refusal tool_call_id type id status cache_control annotations parsed logprobs citations"
+                  "role name from content value text refusal tool_call_id type id status cache_control annotations parsed logprobs citations"
                       .split(" ")))
           .flatMap(List::stream)
           .collect(Collectors.toUnmodifiableSet());
@@ -126,7 +126,7 @@ public final class TurnReader {
           throw place
               .at("type")
               .error(
-                  "is %s but must be one of %s"
+                  "is %s but must be one of %s: remove it, or else the whole conversation"
                       .formatted(shown(entry, "type"), String.join(", ", ITEMS)));
     }
   }
@@ -146,11 +146,18 @@ public final class TurnReader {
                       .formatted(shown(entry, roleKey)));
     }
     requireKnownKeys(role);
-    if (role == Role.TOOL) {
+    JsonNode content = entry.path(contentKey);
+    if (role == Role.TOOL
+        && content.path(0).path("type").asText().equals("text")
+        && content.path(0).has("value")) {
+      // LlamaFactory has a part for each result.
+      content.forEach(
+          part -> turns.add(Turn.result(textOfPart(part, place.at(contentKey)), "", place)));
+      return;
+    } else if (role == Role.TOOL) {
       addResult(entry, contentKey, "tool_call_id");
       return;
     }
-    JsonNode content = entry.path(contentKey);
     for (String key : THOUGHTS) { // gateways repeat one thought under several keys
       if (reasoning.isEmpty()) {
         reasoning.append(text(entry.path(key), place.at(key), true));
@@ -188,7 +195,7 @@ public final class TurnReader {
         throw place.at(key).error("is not supported: move it out of the message");
       } else if (role != Role.ASSISTANT && (CALLS.contains(key) || THOUGHTS.contains(key))) {
         throw place.at(key).error("is not supported: only the assistant thinks and calls tools");
-      } else if (!KNOWN.contains(key) && !(role == Role.TOOL && key.equals("name"))) {
+      } else if (!KNOWN.contains(key)) {
         unread.accept(place.at(key));
       }
     });

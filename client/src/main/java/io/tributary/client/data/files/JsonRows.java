@@ -180,7 +180,12 @@ public final class JsonRows {
 
   private static String reason(JsonProcessingException e) {
     return OneLine.of(
-        String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse(""), MAX_MESSAGE_CHARS);
+        String.valueOf(e.getOriginalMessage())
+            .lines()
+            .findFirst()
+            .orElse("")
+            .replaceFirst(", from `Stream.*`", ""),
+        MAX_MESSAGE_CHARS);
   }
 
   private static Map<String, Value> values(JsonParser parser) throws IOException {

@@ -193,9 +193,7 @@ public final class PromptRows {
         Objects.requireNonNullElse(stated.completion(), ChatColumnNames.COMPLETIONS.get(0));
     unanswered.put(answer, cell(""));
     ChatColumns columns =
-        source.text() != null
-            ? null
-            : ChatColumnNames.among(stated, unanswered.keySet()).orElse(null);
+        source.text() != null ? null : ChatColumnNames.among(stated, unanswered).orElse(null);
     if (columns == null) {
       return List.of(Message.of(Role.USER, text(row)));
     }

@@ -274,7 +274,10 @@ class LogFormatsTest {
 
   private static List<Object> hermes(Talk talk) {
     String system =
-        talk.system + "\n<tools>\n" + Json.of(TOOLS) + "\n</tools>\nWrite <tool_call> tags.";
+        talk.system
+            + "\nYou have functions within <tools> </tools> tags.\n<tools>\n"
+            + Json.of(TOOLS)
+            + "\n</tools>\nWrite <tool_call> tags.";
     List<Object> entries =
         talk.entries(
             text -> map("from", "human", "value", text),
@@ -320,8 +323,12 @@ class LogFormatsTest {
                   step.calls.stream().map(call -> map("type", "tool_call", "value", call.json())));
           return Stream.concat(
               Stream.of(map("role", "assistant", "content", parts, "loss_weight", 1.0)),
-              step.calls.stream()
-                  .map(call -> map("role", "tool", "content", text.apply(call.result))));
+              Stream.of(
+                      step.calls.stream()
+                          .flatMap(call -> text.apply(call.result).stream())
+                          .toList())
+                  .filter(results -> !results.isEmpty())
+                  .map(results -> map("role", "tool", "content", results)));
         });
   }
 
@@ -479,7 +486,7 @@ class LogFormatsTest {
 {'role': 'assistant', 'content': '<tool_call>{}'} | without </tool_call>
 CALLS, {'role': 'tool', 'tool_call_id': 'c', 'content': '1'} | the tool_call_id of message 3 of messages names no call
 CALLS, {'role': 'tool', 'tool_call_id': 'b', 'content': '1'} | one that has no result
-{'role': 'assistant', 'tool_calls': [{'name': 'f', 'arguments': 'DEEP'}]} | no JSON object of at most 100 levels
+{'role': 'assistant', 'tool_calls': [{'name': 'f', 'arguments': 'DEEP'}]} | or over 100 levels deep
 """)
   void whatHasNoPlaceIsAnErrorOfItsRow(String entries, String cause) throws IOException {
     String row = "{'tools': [{'name': 'f'}], 'messages': [{'role': 'user', 'content': 'Go'}, %s]}";
@@ -497,6 +504,40 @@ CALLS, {'role': 'tool', 'tool_call_id': 'b', 'content': '1'} | one that has no r
         .contains("log.jsonl", cause);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+"""
+{'input': [ASKED], 'prompt': null, 'usage': {'total': 3}, 'output': [{'type': 'message', 'role': 'assistant', 'content': 'So.'}]}
+{'input': [ASKED], 'output': ANSWER}
+{'thinking': {'type': 'disabled'}, 'messages': [ASKED, ANSWER]}
+{'messages': [ASKED], 'response': {'choices': [{'message': ANSWER}]}}
+{'request': {'input': 'Go'}, 'response': {'role': 'assistant', 'content': 'So.', 'usage': {'total': 3}, 'stop_reason': 'end_turn'}}
+""")
+  void whatALogHasBesideItsDialogueIsPassedOver(String row) throws IOException {
+    DataSource source =
+        file(
+            Stream.of(
+                row.replace("ASKED", "{'role': 'user', 'name': 'bo', 'content': 'Go'}")
+                    .replace("ANSWER", "{'role': 'assistant', 'content': 'So.'}")
+                    .replace('\'', '"')));
+    assertThat(read(source))
+        .containsExactly(List.of(Message.of(Role.USER, "Go"), Message.of(Role.ASSISTANT, "So.")));
+    assertThat(DataReader.read(source, DataLimits.standard()).problems()).isEmpty();
+  }
+
+  @Test
+  void aLoggedStreamIsNoAnswer() throws IOException {
+    DataSource source =
+        file(Stream.of(Json.of(map("request", map("input", "Go"), "response", "data: [DONE]"))));
+    assertThat(DataReader.read(source, DataLimits.standard()).problems())
+        .singleElement()
+        .asString()
+        .contains("not as a stream");
+  }
+
   @Test
   void aResponseThatHasFailedOrWasCutOffIsNotLearned() throws IOException {
     String row = "{'request': {'messages': [{'role': 'user', 'content': 'Go'}]}, 'response': %s}";
@@ -504,12 +545,14 @@ CALLS, {'role': 'tool', 'tool_call_id': 'b', 'content': '1'} | one that has no r
         file(
             Stream.of(
                     "{'error': {'code': 429}}",
+                    "null",
+                    "'<html>', 'status': 502",
                     "{'role': 'assistant', 'content': 'So', 'stop_reason': 'max_tokens'}")
                 .map(each -> row.replace("%s", each).replace('\'', '"')));
     assertThat(read(source)).containsOnly(List.of(Message.of(Role.USER, "Go")));
     assertThat(DataReader.read(source, DataLimits.standard()).problems())
         .singleElement()
         .asString()
-        .contains("in 2 rows");
+        .contains("in 4 rows");
   }
 }
