@@ -52,18 +52,17 @@ public final class ChatEncoder implements AutoCloseable {
   /** A prompt with fewer characters for each position is not tokenized to see whether it fits. */
   private static final int CHARACTERS_A_TOKEN = 4;
 
+  private static final int SHOWN_SEQUENCES = 4;
+
   private final ChatSyntax syntax;
   private final MarkedTokenizer tokenizer;
   private final TokenGuard guard;
-  private final @Nullable Source source;
+  private final @Nullable SourceAndAnswer source; // of an encoder-decoder
   private final BitSet ends = new BitSet();
   private final Map<Integer, byte[]> spoken = new HashMap<>();
   private String name = "this model";
   private @Nullable TokenLimit limit;
   private @Nullable TokenTrie spellings; // guarded by this
-
-  /** What an encoder-decoder's two texts begin with. */
-  private record Source(String begin, int decoderStart) {}
 
   /** It is parsed when the first model of bytes needs it. */
   private static final class OfBytes {
@@ -73,11 +72,16 @@ public final class ChatEncoder implements AutoCloseable {
             List.of(MarkedTokenizer.Bytes.END));
   }
 
-  private ChatEncoder(ChatSyntax syntax, MarkedTokenizer tokenizer, @Nullable Source source) {
+  /** An encoder-decoder has a first token, and a text before its two sequences. */
+  private ChatEncoder(
+      ChatSyntax syntax, MarkedTokenizer tokenizer, @Nullable Integer decoderStart, String begin) {
     this.syntax = syntax;
     this.tokenizer = tokenizer;
-    this.source = source;
     this.guard = new TokenGuard(tokenizer.special().values(), tokenizer.ofTools());
+    this.source =
+        decoderStart == null
+            ? null
+            : new SourceAndAnswer(begin, syntax.endOfTurn(), decoderStart, guard, this::tokens);
     String inAnswers =
         syntax.notation().map(CallNotation::markup).orElse("")
             + (syntax.reasons() ? Thought.NO_REASONING : "");
@@ -94,7 +98,7 @@ public final class ChatEncoder implements AutoCloseable {
 
   /** Of a decoder. */
   static ChatEncoder of(TokenizerFile tokenizer, ChatSyntax syntax) {
-    return new ChatEncoder(syntax, new RenamedTokenizer(tokenizer, syntax), null);
+    return new ChatEncoder(syntax, new RenamedTokenizer(tokenizer, syntax), null, "");
   }
 
   private static ChatEncoder of(TextModelConfig model, ChatFiles files) {
@@ -110,7 +114,8 @@ public final class ChatEncoder implements AutoCloseable {
       return new ChatEncoder(
           syntax,
           new RenamedTokenizer(files.tokenizer(), syntax),
-          new Source(format.begin(), new TokenizerText(words, model.vocabularySize()).start()[0]));
+          new TokenizerText(words, model.vocabularySize()).start()[0],
+          format.begin());
     }
   }
 
@@ -124,7 +129,8 @@ public final class ChatEncoder implements AutoCloseable {
     return new ChatEncoder(
         OfBytes.SYNTAX,
         new MarkedTokenizer.Bytes(),
-        stack == Stack.ENCODER_DECODER ? new Source("", ByteTokenizer.BEGIN) : null);
+        stack == Stack.ENCODER_DECODER ? ByteTokenizer.BEGIN : null,
+        "");
   }
 
   /** Opens that of any model, to talk with it; the file is the tokenizer of an imported one. */
@@ -178,7 +184,7 @@ public final class ChatEncoder implements AutoCloseable {
     requireNotationOfTools(all);
     Beginning begun = Beginning.of(all, contextLength);
     if (source != null) {
-      return exampleWithSource(all, source, contextLength);
+      return source.example(all, contextLength);
     } else if (begun.messages().isEmpty()) {
       return new ChatExample(List.of(), 0, !begun.isWhole(), begun.isWhole());
     }
@@ -213,25 +219,6 @@ public final class ChatEncoder implements AutoCloseable {
         () -> new ChatText(syntax, guard, begun.messages(), !begun.isWhole(), isTooLong));
   }
 
-  private ChatExample exampleWithSource(List<Message> all, Source source, int contextLength) {
-    int last = lastAnswer(all);
-    Beginning asked = Beginning.of(all.subList(0, last), contextLength);
-    Beginning answered = Beginning.of(all.subList(last, last + 1), contextLength);
-    int[] read = source(asked.messages(), source).ids();
-    int[] answer =
-        IntStream.concat(
-                IntStream.of(source.decoderStart()), IntStream.of(answer(answered, source).ids()))
-            .toArray();
-    BitSet targets = new BitSet();
-    targets.set(1, answer.length);
-    ChatSequence sequence = new ChatSequence(read, answer, targets, new BitSet(), contextLength);
-    return new ChatExample(
-        List.of(sequence),
-        read.length + answer.length,
-        sequence.isCut(),
-        asked.isWhole() && answered.isWhole());
-  }
-
   /**
    * Returns the characters of a text that its tokens lose, so that the model can never write them.
    */
@@ -249,31 +236,31 @@ public final class ChatEncoder implements AutoCloseable {
   }
 
   private Message asDecoded(Message message) {
+    if (message.content().length() > Beginning.MIN_CHARACTERS
+        || lostCharacters(message.content()).findAny().isEmpty()) {
+      return message;
+    }
     String decoded = tokenizer.decoded(message.content());
-    return lostCharacters(message.content()).findAny().isEmpty()
-        ? message
-        : Kinds.with(message, "content", decoded.isBlank() ? "(nothing)" : decoded);
+    return Kinds.with(message, "content", decoded.isBlank() ? "(nothing)" : decoded);
   }
 
   /** A conversation for people, as its tokens decode, with the targets in double brackets. */
   public String shown(List<Message> all, int contextLength) {
-    if (source != null) {
-      int last = lastAnswer(all);
-      return source(decoded(all.subList(0, last), contextLength).messages(), source)
-              .shown(contextLength)
-          + "\n"
-          + answer(decoded(all.subList(last, last + 1), contextLength), source)
-              .shown(contextLength);
+    int read = source != null ? all.size() : Beginning.of(all, contextLength).messages().size();
+    try {
+      return asItIs(all.stream().limit(read).map(this::asDecoded).toList(), contextLength);
+    } catch (IllegalArgumentException refusedAsDecoded) {
+      return asItIs(all, contextLength);
     }
-    return written(decoded(all, contextLength), contextLength).stream()
-        .map(tokens -> tokens.shown(contextLength + 1))
-        .collect(Collectors.joining("\n"));
   }
 
-  private Beginning decoded(List<Message> all, int contextLength) {
-    Beginning begun = Beginning.of(all, contextLength);
-    List<Message> decoded = begun.messages().stream().map(this::asDecoded).toList();
-    return source != null || writes(decoded) ? new Beginning(decoded, begun.isWhole()) : begun;
+  private String asItIs(List<Message> all, int contextLength) {
+    return source != null
+        ? source.shown(all, contextLength)
+        : text(Beginning.of(all, contextLength), contextLength).texts().stream()
+            .limit(SHOWN_SEQUENCES)
+            .map(pieces -> tokens(pieces).shown(contextLength + 1))
+            .collect(Collectors.joining("\n"));
   }
 
   /** What a decoder trains on. */
@@ -296,7 +283,7 @@ public final class ChatEncoder implements AutoCloseable {
   int[] prompt(List<Message> messages, String text) {
     return (source == null
             ? tokens(List.of(new Piece(Kind.PROMPT, text)))
-            : source(messages, source))
+            : source.source(messages))
         .ids();
   }
 
@@ -372,28 +359,6 @@ public final class ChatEncoder implements AutoCloseable {
   /** Whether the model can write a think block before its answer. */
   public boolean reasons() {
     return syntax.reasons();
-  }
-
-  private static int lastAnswer(List<Message> messages) {
-    int last = messages.stream().map(Message::learned).toList().lastIndexOf(true);
-    if (last < 1) {
-      throw new IllegalArgumentException("there is no answer after a prompt");
-    }
-    return last;
-  }
-
-  private ChatTokens source(List<Message> messages, Source source) {
-    String all = messages.stream().map(Message::content).collect(Collectors.joining("\n\n"));
-    return tokens(
-        List.of(new Piece(Kind.PROMPT, source.begin() + guard.text(all) + syntax.endOfTurn())));
-  }
-
-  private ChatTokens answer(Beginning answer, Source source) {
-    String text = guard.text(answer.messages().getFirst().content());
-    return tokens(
-        List.of(
-            new Piece(Kind.PROMPT, source.begin()),
-            new Piece(Kind.ANSWER, text + (answer.isWhole() ? syntax.endOfTurn() : ""))));
   }
 
   private ChatTokens tokens(List<Piece> pieces) {

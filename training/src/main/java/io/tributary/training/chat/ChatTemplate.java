@@ -23,6 +23,11 @@ final class ChatTemplate {
   /** Finds the id of a call. Mistral's templates demand nine letters and digits. */
   static final Pattern ID = Pattern.compile("call\\d{5}");
 
+  /** A text may have so many characters, and so many for each of its conversation's. */
+  private static final int OWN_CHARACTERS = 1 << 16;
+
+  private static final int GROWTH = 4;
+
   private final Template template;
   private final Map<String, Object> variables = new HashMap<>();
   private final Function<List<Message>, Optional<String>> objection;
@@ -143,7 +148,11 @@ final class ChatTemplate {
       all.put("tools", tools.isEmpty() ? Template.NONE : tools);
       all.put("add_generation_prompt", prompts);
       all.put("think", thinks);
-      return template.render(all, characters);
+      String text = template.render(all, characters);
+      if (text.length() > OWN_CHARACTERS + GROWTH * characters) {
+        throw new TemplateException("it writes too long a text");
+      }
+      return text;
     }
   }
 

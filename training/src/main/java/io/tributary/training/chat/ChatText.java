@@ -25,6 +25,9 @@ final class ChatText {
 
   record Piece(Kind kind, String text) {}
 
+  /** Of all texts of one conversation. Its later answers are cut off. */
+  private static final int MAX_CHARACTERS = 4 << 20;
+
   private final ChatSyntax syntax;
   private final TokenGuard guard;
   private final List<Message> messages;
@@ -34,6 +37,7 @@ final class ChatText {
   /** The pieces of the last text, joined. */
   private String written = "";
 
+  private long characters; // of the texts before it
   private @Nullable String tooLong;
 
   /**
@@ -61,7 +65,7 @@ final class ChatText {
       if (asked && message.learned()) {
         thinks = syntax.reasons() && message.content().contains(THINK_END);
         String prompt = given.prompt(at, thinks);
-        if (isTooLong.test(prompt)) {
+        if (characters > MAX_CHARACTERS || isTooLong.test(prompt)) {
           tooLong = given.text(messages.size(), thinks);
           whole = tooLong;
         } else {
@@ -83,6 +87,7 @@ final class ChatText {
   private void addPrompt(String prompt) {
     if (texts.isEmpty() || !prompt.startsWith(written)) {
       texts.add(new ArrayList<>());
+      characters += written.length();
       written = "";
     }
     texts.getLast().add(new Piece(Kind.PROMPT, prompt.substring(written.length())));

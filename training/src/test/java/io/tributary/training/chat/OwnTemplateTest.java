@@ -12,6 +12,7 @@ import io.tributary.training.examples.RecordPersons;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -141,6 +142,25 @@ class OwnTemplateTest {
       assertThatThrownBy(
               () -> examples.split(RecordPersons.NONE, 0.1, 1)) // the coordinator reads this
           .hasMessageEndingWith("(" + ChatEncoder.REFUSED + ")");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"'x' * 3000000", "deep()"})
+  void aTemplateCannotFillTheMemoryOrTheStackForOneRecord(String attack) throws Exception {
+    String source =
+        "{% macro deep() %}{% for x in [1] if dict(a=[deep()]) %}{% endfor %}{% endmacro %}"
+            + template(attack + " if 'Ann' in m.content else m.content", "");
+    List<Message> row = List.of(Message.of(Role.USER, "Ann"), ANSWER);
+    try (TemplateModel model = new TemplateModel(source)) {
+      FutureTask<int[]> encoding =
+          new FutureTask<>(() -> ChatExamples.encode(row, model.encoder, 99));
+      Thread.ofPlatform().stackSize(512 << 10).start(encoding); // as the launcher's threads have
+      assertThat(encoding.get()).isNotEmpty();
+      assertThat(examples(model, 99, List.of(row)).leftOut().keySet())
+          .singleElement()
+          .asString()
+          .startsWith(ChatEncoder.REFUSED);
     }
   }
 
