@@ -42,7 +42,9 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.CHAT_TEMPLATES,
               job -> job.model().base() != null && job.model().base().chatTemplate() != null,
-              "its client runs no chat template: it must upgrade to " + Caller.CHAT_TEMPLATES),
+              "its client runs no chat template: it must upgrade to "
+                  + Caller.CHAT_TEMPLATES
+                  + ", or the job must state model.chat-format"),
           new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,
