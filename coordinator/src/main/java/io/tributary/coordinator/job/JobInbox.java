@@ -9,6 +9,7 @@ import io.tributary.common.wire.v1.OpenAnswer;
 import io.tributary.common.wire.v1.TaskKey;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
@@ -46,7 +47,8 @@ public final class JobInbox {
 
   /**
    * What sites say while the ledger and spools are still being read: answered then, a site with an
-   * update in its outbox would hear that its round is over.
+   * update in its outbox would hear that its round is over. Also that site's upload offer, which it
+   * makes once per connection, until this job sees the site: consent or another job can delay that.
    */
   private final Map<SiteName, Queue<Envelope>> held = new HashMap<>();
 
@@ -73,9 +75,19 @@ public final class JobInbox {
   /** Answers from now on, beginning with what was held. */
   void release() {
     isAnswering = true;
-    Map<SiteName, Queue<Envelope>> released = new HashMap<>(held);
-    held.clear();
-    released.forEach((site, queue) -> queue.forEach(message -> received(site, message)));
+    List.copyOf(held.keySet()).forEach(this::release);
+  }
+
+  private void release(SiteName site) {
+    Optional.ofNullable(held.remove(site))
+        .ifPresent(queue -> queue.forEach(message -> received(site, message)));
+  }
+
+  private void hold(SiteName site, Envelope message) {
+    Queue<Envelope> queue = held.computeIfAbsent(site, key -> new ArrayDeque<>());
+    if (!message.hasTaskProgress() && queue.size() < MAX_HELD) {
+      queue.add(message);
+    }
   }
 
   /** Sends a new head's log entry to every connected site, and returns it. */
@@ -89,10 +101,14 @@ public final class JobInbox {
     newestEntry.ifPresent(entry -> context.gateway().send(site, entry));
   }
 
-  /** A site connected. */
+  /** A site's connection has opened or closed: what it said on an earlier one is not answered. */
+  public void connectionChanged(SiteName site) {
+    held.remove(site);
+  }
+
+  /** The job sees a site. */
   public void siteConnected(SiteName site) {
     sites.arrived(site);
-    held.remove(site);
     messages.connected(site);
     open.get().ifPresent(phase -> phase.connected(site));
     messages.deliverMissed(site);
@@ -100,12 +116,12 @@ public final class JobInbox {
       sendNewestEntry(site);
     }
     sites.beginIfMembersAreHere();
+    release(site);
   }
 
-  /** A site's connection is gone, and with it what it said and was not answered. */
+  /** The job does not see a site any more. */
   public void siteDisconnected(SiteName site) {
     sites.left(site);
-    held.remove(site);
     open.get().ifPresent(phase -> phase.disconnected(site));
   }
 
@@ -165,10 +181,7 @@ public final class JobInbox {
   /** A site sent a message. */
   public void received(SiteName site, Envelope message) {
     if (!isAnswering) {
-      Queue<Envelope> queue = held.computeIfAbsent(site, key -> new ArrayDeque<>());
-      if (!message.hasTaskProgress() && queue.size() < MAX_HELD) {
-        queue.add(message);
-      }
+      hold(site, message);
       return;
     }
     try {
@@ -178,7 +191,12 @@ public final class JobInbox {
       }
       TaskId task = taskOf(message);
       Phase phase = open.get().filter(candidate -> candidate.owns(task)).orElse(null);
-      if (phase != null) {
+      if (message.hasUploadOffer()
+          && phase instanceof RoundDriver driver
+          && driver.isOpen(site, task)
+          && !sites.connected().contains(site)) {
+        hold(site, message);
+      } else if (phase != null) {
         phase.received(site, task, message);
       } else if (message.hasTaskProgress()) {
         messages.answerOnce(site, task);

@@ -134,6 +134,7 @@ final class ActiveJobs implements ActiveJob.Scheduler {
 
   /** A site is there, or there again. */
   void connected(SiteName site) {
+    all().forEach(job -> job.runner().inbox().connectionChanged(site));
     membership.connected(site);
     byId.values().forEach(ActiveJob::markChanged);
     leases.connected(site);
@@ -143,6 +144,7 @@ final class ActiveJobs implements ActiveJob.Scheduler {
 
   /** A site is gone. */
   void disconnected(SiteName site) {
+    all().forEach(job -> job.runner().inbox().connectionChanged(site));
     membership.disconnected(site);
     byId.values().forEach(ActiveJob::markChanged);
     leases.disconnected(site);

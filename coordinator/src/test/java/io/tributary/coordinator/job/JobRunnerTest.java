@@ -501,8 +501,27 @@ class JobRunnerTest {
     World world = new World(home, World.job(1, World.rules(1, 1, 1)));
     SiteName site = new SiteName("gone");
     world.runner.inbox().received(site, COMMIT);
-    world.runner.inbox().siteDisconnected(site);
+    world.runner.inbox().connectionChanged(site);
     world.play();
     assertThat(world.refusedConnections).isEmpty();
+  }
+
+  @Test
+  void answersAnUploadOfferThatCameBeforeTheJobSawItsSite() {
+    World world = new World(home, World.job(1, World.rules(1, 1, 1)));
+    ScriptedSite site =
+        new ScriptedSite(world, "unseen", 0.5f, 1) {
+          @Override
+          void offerUpload(TaskId task) {
+            world.runner.inbox().siteDisconnected(name());
+            super.offerUpload(task);
+            world.later(100, () -> world.runner.inbox().siteConnected(name()));
+          }
+        };
+    world.connect(site);
+    world.play();
+    assertThat(site.outcomes)
+        .isNotEmpty()
+        .allMatch(outcome -> outcome.getCode() == OutcomeCode.OUTCOME_CODE_ACCEPTED);
   }
 }

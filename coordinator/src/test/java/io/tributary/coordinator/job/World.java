@@ -379,7 +379,10 @@ final class World implements SiteGateway, Timer {
 
   void disconnect(SiteName site) {
     if (connected.remove(site)) {
-      queue.add(() -> runner.inbox().siteDisconnected(site));
+      queue.add(() -> {
+        runner.inbox().connectionChanged(site);
+        runner.inbox().siteDisconnected(site);
+      });
     }
   }
 
