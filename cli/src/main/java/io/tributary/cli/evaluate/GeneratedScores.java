@@ -41,7 +41,7 @@ final class GeneratedScores {
       @Nullable Share sameJson,
       Map<String, Share> fields) {}
 
-  /** Of the whole test set or a subgroup. */
+  /** The scores of the whole test set or of one subgroup, and how they differ from the base's. */
   private record Group(Summary summary, Optional<Difference> overBase) {
     static Group of(List<Answered> all, List<Answered> ofBase) {
       List<Answered> calls = all.stream().filter(each -> each.question().hasTools()).toList();

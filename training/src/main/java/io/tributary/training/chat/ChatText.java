@@ -25,7 +25,7 @@ final class ChatText {
 
   record Piece(Kind kind, String text) {}
 
-  /** Of all texts of one conversation. Its later answers are cut off. */
+  /** The most that a template may write for one conversation. Later answers are cut off. */
   private static final int MAX_CHARACTERS = 4 << 20;
 
   private final ChatSyntax syntax;

@@ -96,7 +96,7 @@ final class TokenGuard {
     return !(at + 1 < text.length() && text.charAt(at + 1) == GUARD) && tokenLength(text, at) > 0;
   }
 
-  /** Of the longest token that begins here; 0 if none does. */
+  /** Returns the length of the longest guarded token that begins at this index, or 0. */
   private int tokenLength(String text, int at) {
     for (int length : lengths) {
       if (at + length <= text.length()

@@ -23,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record ToolCall(String name, String arguments) {
-  /** Of JSON within a conversation. Much that reads or writes it is recursive. */
+  /** How deeply JSON in a conversation may nest, so that recursive code keeps its stack. */
   private static final int MAX_DEPTH = 100;
 
   private static final ObjectReader READER =

@@ -20,7 +20,7 @@ public final class Template {
 
   static final int MAX_CHARS = 250_000;
 
-  /** Of one rendering, beside those for its input. */
+  /** The steps that one rendering may take. Each character of its input allows a few more. */
   static final int MAX_STEPS = 5_000_000;
 
   private static final int STEPS_AN_INPUT_CHARACTER = 8;
