@@ -46,6 +46,12 @@ class PrivateFineTuningTest {
     for (String site : List.of("a", "b", "c")) {
       here.write("chat/" + site + ".jsonl", TinyAssistant.conversations(150));
       here.write("classes/" + site + ".csv", "text,label\n" + "fine,good\npoor,bad\n".repeat(75));
+      // Wrong labels keep the loss far above zero. Noise often takes a perfect model's loss below
+      // zero, and such a loss is not shown.
+      here.write(
+          "mislabelled/" + site + ".csv",
+          "text,label\n"
+              + ("fine,good\npoor,bad\n".repeat(4) + "fine,bad\npoor,good\n").repeat(100));
     }
   }
 
@@ -160,7 +166,7 @@ class PrivateFineTuningTest {
     assertThat(
             here.run(
                 0,
-                "simulate --job ~head.yaml --data ~classes --test ~classes/a.csv --out "
+                "simulate --job ~head.yaml --data ~mislabelled --test ~classes/a.csv --out "
                     + out.resolve("run")))
         .contains(
             "a frozen base with a head that is solved from noisy sums",
