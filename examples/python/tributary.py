@@ -907,10 +907,13 @@ def _job_text(job, model=None, **defaults):
 
 
 def _names_pretrained(text: str) -> bool:
-    """Whether a job, as JSON or YAML, has `model.from`. The standard library parses no YAML."""
+    """Whether a job, as JSON or YAML, has `model.from` or `compare`. The standard library parses no YAML."""
     with contextlib.suppress(ValueError, LookupError, TypeError):
-        return "from" in json.loads(text)["model"]  # a purpose may hold a # or "from:"
+        job = json.loads(text)
+        return "compare" in job or "from" in job["model"]  # a purpose may hold a # or "from:"
     bare = re.sub(r"(?m)(^|\s)#.*", "", text)
+    if re.search(r"""(?m)(^|[{,] *)["']?compare["']? *:""", bare):
+        return True
     block = re.search(r"""(?m)^["']?model["']? *:.*(\n([ }].*)?)*""", bare)
     return bool(re.search(r"""[\s{,]["']?from["']? *:""", block[0] if block else bare))
 
@@ -1022,11 +1025,13 @@ class Run:
     coordinator wrote down. digest: SHA-256 of the model. model: the trainer's own, trained (of `simulate`).
     statistics: a dict for each column, of `objective: statistics`. updates: a dict for each round and selected site.
     job: the job as a dict, with its defaults. model_history: the model's origin, its jobs and its privacy.
+    comparison: the scores and differences of a job with `compare`, or of the comparison that has followed a job.
     predict, generate and export use the model, unless it is your own trainer's.
     """
 
     job: "dict | None" = None
     model_history: "dict | None" = None
+    comparison: "dict | None" = None
     _models: "Path | None" = None  # the model's directory
     _own_models: "Path | None" = None  # has one for each site, if they are personal
     _columns: "dict[str, Any]" = {}  # the options that named the columns of the training data
@@ -1035,6 +1040,8 @@ class Run:
     def __init__(self, records, own, digest, fetch):
         self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
         self.statistics = [c for r in records for c in r.get("heldOut", {}).get("statistics", {}).get("columns", [])]
+        if any("comparison" in site for r in records for site in r.get("heldOut", {}).get("sites", [])):
+            records = []  # the one record of a comparison has no loss
         self.rounds = [_full_row(record, own) for record in records if record["outcome"] != "aborted"]
         self.by_site = [row for record in records for row in _site_rows(record, own)]
 
@@ -1054,14 +1061,16 @@ class Run:
             raise KeyError(f"{column!r} is none of {', '.join(columns)}")
         return [row.get(column) for row in self.rounds]
 
-    def frame(self, by_site=False, updates=False):
-        """`rounds`, `by_site` or `updates` as a data frame. Without pandas it is the plain list."""
+    def frame(self, by_site=False, updates=False, comparison=False):
+        """`rounds`, `by_site`, `updates` or the comparison's rows as a data frame, or without pandas as a list."""
         rows = self.updates if updates else self.by_site if by_site else self.rounds
+        if comparison:
+            rows = [{**row, "site": row["site"] or "all sites"} for row in (self.comparison or {}).get("rows", [])]
         try:
             import pandas
         except ImportError:
             return rows
-        index = ["round", "site"] if by_site or updates else ["round"]
+        index = ["score", "site", "model"] if comparison else ["round", "site"] if by_site or updates else ["round"]
         return pandas.DataFrame(rows, columns=None if rows else index).set_index(index)
 
     @functools.cached_property
@@ -1315,7 +1324,7 @@ class Federation:
 
     def _submit_pretrained(self, file: Path) -> str:
         """The admin API takes resolved jobs only. The command resolves `model.from`, and uploads the base model."""
-        said = self._job_command("a job with model.from cannot go to", "submit", f"--job={file}", "--output=json")
+        said = self._job_command("a job with model.from or compare cannot go to", "submit", f"--job={file}", "--output=json")
         return self._submitted(json.loads(said))
 
     def _job_command(self, otherwise: str, *words: str) -> str:
@@ -1394,9 +1403,9 @@ class Federation:
                 weights += base64.b64decode(piece)
             return weights, tensors
 
-        summary = self._ask("GET", "jobs", job)["job"]
-        run = Run(self._records(job, 0), {}, summary.get("modelDigest"), fetch)
-        run.summary = summary
+        about = self._ask("GET", "jobs", job)
+        run = Run(self._records(job, 0), {}, about["job"].get("modelDigest"), fetch)
+        run.summary, run.comparison = about["job"], about.get("modelComparison")
         run._download = lambda out: self._job_command("a model cannot come from", "fetch", job, f"--out={out}")
         run.job = self._ask("GET", "jobs", job, "spec")
         run.model_history = self._ask("GET", "jobs", job, "history") or None
@@ -1798,6 +1807,7 @@ class _Simulation:
         weights = (models / f"{summary['modelDigest']}.f32").read_bytes()
         run = Run(self.records, self.own, summary["modelDigest"], functools.partial(tuple, (weights, tensors)))
         run.summary, run.model = summary, self.model and self.model.holding(run.weights)
+        run.comparison = summary.get("modelComparison")
         stated = json.loads((self.out / "simulation.json").read_bytes())
         run.job, run._parameters = stated["job"], {key: stated[key] for key in ("select",) if key in stated}
         run._description = (models / "model.json").read_bytes()
@@ -1817,6 +1827,8 @@ class _Simulation:
 
 def _ending(run: Run, kept_round: int, out: "Path | None") -> "list[str]":
     """The last lines of a simulation: its result, the warnings on its training, and what to do next."""
+    if "compare" in run.job:
+        return ["completed", "The Run has the scores in .frame(comparison=True), and their caveats in .comparison."]
     rounds = run.summary["rounds"]
     lines = [f"completed after {rounds} round{'' if rounds == 1 else 's'}"]
     before, after = run.rounds[0].get("loss"), run._kept().get("loss")
@@ -1925,7 +1937,8 @@ def simulate(job, sites=None, trainer=None, *, data=None, labels=None, out=None,
         options["job"], simulation.job_is_dict = Path(scratch, "job"), isinstance(job, dict)
         names_sites = isinstance(job, dict) and job.get("sites") is not None  # then the cohort is their number
         cohort = {"cohort": options["sites"]} if "sites" in options and not names_sites else {}
-        defaults = {"name": "simulation", "rounds": 10, "round": cohort}
+        compares = isinstance(job, dict) and "compare" in job
+        defaults = {"name": "simulation", "rounds": 0 if compares else 10, "round": cohort}
         if "test" in functions and isinstance(job, dict) and (job.get("evaluate") or {}).get("on", "test") == "test":
             defaults.update(evaluate={"on": "test"}, data={"held-out-share": 0})
         options["job"].write_text(_job_text(job, block, **defaults), encoding="utf-8")

@@ -416,5 +416,12 @@ update.max-abs:
   update: {max-abs: 4.0}
 update.max-weight:
   update: {max-weight: 100000}
+compare:
+  compare: [{name: a, model: {preset: gpt-tiny, initial-weights: '0000000000000000000000000000000000000000000000000000000000000000'}, data: {}}]
+  rounds: null
+  model: null
+  local: null
+compare-after:
+  compare-after: false
 validation-sites:
   validation-sites: [east]

@@ -13,6 +13,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Topic;
 import io.tributary.common.history.Histories;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.stated.CachedStarts;
 import io.tributary.common.stated.ReadJobs;
@@ -160,12 +161,17 @@ public final class AdminClient implements JobReader {
 
   private JobView submit(Submission submission, LongConsumer uploaded) {
     JobSpec job = submission.job();
+    ModelUploads uploads =
+        new ModelUploads((path, body) -> as(post(path, body), HomeBases.Upload.class));
     if (job.model().base() != null) {
-      ModelUploads uploads =
-          new ModelUploads((path, body) -> as(post(path, body), HomeBases.Upload.class));
       CachedStarts.find(job).ifPresent(uploads::sendStart);
-      uploads.sendBase(job.model().base(), uploaded);
-      Histories.ofBase(job.model().base()).ifPresent(file -> post("/v1/histories", file.bytes()));
+    }
+    long bytes = 0;
+    for (BaseModel base : job.files()) {
+      long before = bytes;
+      uploads.sendBase(base, done -> uploaded.accept(before + done));
+      Histories.ofBase(base).ifPresent(file -> post("/v1/histories", file.bytes()));
+      bytes += base.bytes();
     }
 
     return new RepeatedSubmission(SUBMISSION_PATIENCE, Duration.ofSeconds(1))

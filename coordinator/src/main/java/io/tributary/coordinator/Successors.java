@@ -222,7 +222,7 @@ public final class Successors {
     if (head == null
         || done == 0
         || whole.method().isAnalysis()
-        || whole.asksStatistics()
+        || whole.hasNoModel()
         || whole.hasOwnModels()) {
       return whole;
     }

@@ -37,6 +37,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.JobYaml;
 import io.tributary.common.job.ValidationJob;
@@ -439,7 +440,8 @@ final class ClientCommand extends Noun {
     @Override
     public Integer call() {
       FileAtSite file = job == null ? null : new FileAtSite(job, site());
-      JobSpec spec = file == null ? null : asOffered(file.job(), site());
+      JobSpec offered = file == null ? null : asOffered(file.job(), site());
+      JobSpec spec = offered == null ? null : ComparisonJob.firstReading(offered);
       Require.that(
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "

@@ -30,8 +30,10 @@ import io.tributary.coordinator.CoordinatorServer;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.job.JobSummary;
+import io.tributary.coordinator.results.ComparisonResult;
 import io.tributary.coordinator.store.SpoolEncryption;
 import io.tributary.coordinator.views.EndedJob;
+import io.tributary.coordinator.views.HomeJobs;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -159,6 +161,12 @@ final class CoordinatorCommand extends Noun {
               .flatMap(ended -> AnalysisReport.in(Path.of(ended.modelDirectory())));
       Map<String, Object> json = Json.fields(summary.get());
       report.ifPresent(found -> json.put(AnalysisReport.KEY, found.result()));
+      Optional<ComparisonResult> comparison =
+          spelled
+              .filter(job -> job.compare() != null)
+              .map(job ->
+                  new HomeJobs(Path.of(coordinator.home())).job(job.name()).modelComparison());
+      comparison.ifPresent(found -> json.put(ComparisonResult.KEY, found));
       print(
           output,
           json,
@@ -172,11 +180,15 @@ final class CoordinatorCommand extends Noun {
                   NextSteps.word(config.toString()));
               return;
             }
+            if (comparison.isPresent()) {
+              text.print(comparison.get().text());
+              return;
+            }
             report.ifPresent(found -> text.printf("%s%n%n", found.text()));
             printEnd(text, spelled.orElseThrow(), summary.get(), Path.of(coordinator.home()));
             if (spelled.orElseThrow().method().isAnalysis()) {
               NextSteps.afterAnalysis(text, summary.get(), config);
-            } else if (!spelled.orElseThrow().asksStatistics()) {
+            } else if (!spelled.orElseThrow().hasNoModel()) {
               NextSteps.print(text, spelled.orElseThrow(), summary.get(), config);
             }
           });

@@ -1,7 +1,8 @@
 package io.tributary.cli.evaluate;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.tributary.cli.evaluate.Answered.Pair;
+import io.tributary.client.answers.Answered;
+import io.tributary.client.answers.Answered.Pair;
 import io.tributary.training.scoring.RightShares;
 import java.util.LinkedHashMap;
 import java.util.List;

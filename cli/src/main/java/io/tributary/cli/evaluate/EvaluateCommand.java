@@ -8,6 +8,9 @@ import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
+import io.tributary.client.answers.Answered;
+import io.tributary.client.answers.AskedQuestions;
+import io.tributary.client.answers.Question;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.images.ImageCorpus;
 import io.tributary.client.data.site.SiteData;
@@ -274,15 +277,11 @@ final class EvaluateCommand extends Verb {
     StoredConversations conversations =
         read instanceof SiteTexts own ? own.texts().conversations().orElse(null) : null;
     if (conversations != null) {
-      List<List<Question>> questions = new ArrayList<>();
-      List<int[]> records = texts.records();
-      for (int record = 0; record < records.size(); record++) {
-        for (int row : records.get(record)) {
-          String subgroup = grouped == null ? "" : grouped.subgroups().get(row);
-          questions.add(Question.of(conversations.get(row), record, subgroup));
-        }
-      }
-      questions.removeIf(List::isEmpty);
+      List<List<Question>> questions =
+          Question.ofRecords(
+              conversations,
+              texts.records(),
+              row -> grouped == null ? "" : grouped.subgroups().get(row));
       generate(asked, origin.isItsOwnBase() ? null : origin.firstWeights(), questions);
     }
     return scores;

@@ -3,6 +3,7 @@ package io.tributary.cli.evaluate;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.client.answers.Answered;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.job.Scores;
 import io.tributary.common.page.Sheet;

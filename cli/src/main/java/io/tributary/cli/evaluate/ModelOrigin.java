@@ -4,26 +4,18 @@ import io.tributary.cli.model.ModelHome;
 import io.tributary.client.predict.AskedModel;
 import io.tributary.client.scoring.Baseline;
 import io.tributary.client.scoring.FinishedJob;
-import io.tributary.common.algorithm.LocalTraining;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.ModelHistory;
-import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.Objective;
-import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.ModelConfig;
-import io.tributary.common.model.RecurrentConfig;
-import io.tributary.common.model.VisionRules;
 import io.tributary.common.stated.CachedStarts;
 import io.tributary.common.usage.Require;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -116,32 +108,6 @@ public final class ModelOrigin {
 
   /** A job that reads texts as the model's own did. */
   public JobSpec textJob() {
-    return job.orElseGet(() -> {
-      Map<String, Object> keys = Kinds.parameters(config);
-      if (config instanceof RecurrentConfig recurrent) {
-        keys.put(
-            "recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
-      }
-      return Require.checked(() ->
-          JobSpec.builder()
-              .name("evaluate")
-              .rounds(1)
-              .model(Kinds.create(ModelSpec.class, keys))
-              .data(
-                  DataRules.builder()
-                      .classes(model.classes().isEmpty() ? null : model.classes())
-                      .beginToken(isPretrainedLanguageModel())
-                      .patientIds(VisionRules.of(config).isPresent())
-                      .build())
-              .local(LocalTraining.ofSteps(1, 1, 1))
-              .round(RoundRules.builder().cohort(1).build())
-              .build());
-    });
-  }
-
-  /** A model of round 0 is an import. */
-  private boolean isPretrainedLanguageModel() {
-    return Objective.of(config) == Objective.LANGUAGE_MODEL
-        && (config.base() != null || model.description().round() == 0);
+    return job.orElseGet(model::readingJob);
   }
 }

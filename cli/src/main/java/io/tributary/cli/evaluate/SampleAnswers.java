@@ -1,5 +1,6 @@
 package io.tributary.cli.evaluate;
 
+import io.tributary.client.answers.Question;
 import io.tributary.client.predict.AskedModel;
 import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;

@@ -1,5 +1,6 @@
 package io.tributary.cli.evaluate;
 
+import io.tributary.client.answers.Answered;
 import io.tributary.common.job.Scores;
 import io.tributary.common.scores.Interval;
 import io.tributary.training.scoring.RightShares;

@@ -1,8 +1,10 @@
 package io.tributary.cli.evaluate;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.tributary.cli.evaluate.Answered.Pair;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.client.answers.Answered;
+import io.tributary.client.answers.Answered.Pair;
+import io.tributary.client.answers.Question;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;

@@ -11,6 +11,7 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.views.BegunJobs;
 import io.tributary.coordinator.views.JobReader;
+import io.tributary.simulation.run.ComparisonFile;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.PrintWriter;
@@ -34,7 +35,8 @@ public final class DefaultCohort {
    * goes on as it was stored.
    */
   public static Submission atStart(Path file, CoordinatorConfig coordinator, PrintWriter notes) {
-    StatedJob stated = StatedJobs.read(file);
+    StatedJob stated =
+        ComparisonFile.read(file, () -> AdminClient.orHome(Path.of(coordinator.home())));
     Optional<Submission> begun =
         BegunJobs.like(stated, () -> AdminClient.orHome(Path.of(coordinator.home())));
     Submission written =

@@ -5,7 +5,7 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.stated.Submission;
 import io.tributary.coordinator.job.DataCoverage;
 import io.tributary.coordinator.planning.PlanView;
-import io.tributary.training.jobs.StatedJobs;
+import io.tributary.simulation.run.ComparisonFile;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
@@ -31,7 +31,7 @@ final class JobCheckCommand extends JobQuestion {
 
   @Override
   public Integer call() {
-    Submission submission = resolve(StatedJobs.read(job));
+    Submission submission = resolve(ComparisonFile.read(job, this::jobs));
     JobSpec spec = submission.job();
     PlanView plan = AskedPlans.of(submission, coordinator(), /* asksStewards= */ true);
 

@@ -7,8 +7,9 @@ import io.tributary.coordinator.CoordinatorConfig;
 import io.tributary.coordinator.JobSheet;
 import io.tributary.coordinator.job.JobStatus;
 import io.tributary.coordinator.results.JobDetails;
-import io.tributary.training.jobs.StatedJobs;
+import io.tributary.simulation.run.ComparisonFile;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,6 +24,7 @@ final class JobCommand extends Noun {
         JobNewCommand.class,
         JobCheckCommand.class,
         Submit.class,
+        JobCompareCommand.class,
         Wait.class,
         ListAll.class,
         Show.class,
@@ -61,7 +63,7 @@ final class JobCommand extends Noun {
 
     @Override
     public Integer call() {
-      return start(waiting, () -> submit(resolve(StatedJobs.read(job))));
+      return start(waiting, () -> submit(resolve(ComparisonFile.read(job, this::jobs))));
     }
   }
 
@@ -83,7 +85,8 @@ final class JobCommand extends Noun {
     @Override
     public Integer call() {
       JobWatch watch = watch(name);
-      return conclude(watch, watch.await(WaitOptions.timeout(seconds)));
+      Duration timeout = WaitOptions.timeout(seconds);
+      return conclude(watch, watch.await(timeout), timeout);
     }
   }
 

@@ -74,7 +74,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
   }
 
   private static void describe(PrintWriter text, JobView job, JobSpec spec, Path directory) {
-    if (spec.asksStatistics() || spec.method().isAnalysis()) {
+    if (spec.hasNoModel() || spec.method().isAnalysis()) {
       text.printf(
           "The result of job %s is in %s, and with all digits in %s.%n",
           job.job(), directory.resolve(JobFetch.RESULT_TEXT), JobFetch.RESULT_JSON);

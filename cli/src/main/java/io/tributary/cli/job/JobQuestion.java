@@ -8,9 +8,11 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.measures.Measure;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.stated.JobMethod;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
@@ -107,7 +109,15 @@ abstract class JobQuestion extends CoordinatorQuestion {
   }
 
   final int show(JobDetails job) {
-    return show(job, job.status(), (out, spec) -> details(out, job, spec));
+    RunEnding ending = new RunEnding();
+    Optional.ofNullable(job.modelComparison()).ifPresent(ending::comparison);
+    return show(
+        job,
+        job.status(),
+        jobs().spec(job.job().job()),
+        ending,
+        RunEnding::print,
+        (out, spec) -> details(out, job, spec));
   }
 
   private static void details(PrintWriter out, JobDetails job, JobSpec spec) {
@@ -115,6 +125,7 @@ abstract class JobQuestion extends CoordinatorQuestion {
     JobTexts.details(out, job, spec);
     JobTexts.contributors(out, job, spec);
     JobTexts.externalValidation(out, job, spec);
+    JobTexts.comparison(out, job, spec);
   }
 
   private Optional<ModelHistory> history(JobSpec spec, JobStatus status) {
@@ -163,7 +174,21 @@ abstract class JobQuestion extends CoordinatorQuestion {
     JobTexts.line(err(), job);
     JobWatch watch = watch(job.job());
     watch.told.addAll(told);
-    return conclude(watch, watch.await(job, timeout));
+    return conclude(watch, watch.await(job, timeout), timeout);
+  }
+
+  /** A job that ends by a comparison is followed through that, which decides no exit code. */
+  private JobDetails compared(JobDetails job, JobSpec spec, @Nullable Duration timeout) {
+    String name = ComparisonJob.nameAfter(spec);
+    if (spec.compareAfter() == null
+        || JobViews.state(job.job()) != ShownState.COMPLETED
+        || jobs().jobs().stream().noneMatch(each -> each.job().equals(name))) {
+      return job;
+    }
+    err().printf("Job %s now compares the model with the one that it continued.%n", name);
+    var unusedShownWithTheJob = watch(name).await(timeout);
+    LiveLine.finish();
+    return jobs().job(spec.name());
   }
 
   /**
@@ -205,11 +230,11 @@ abstract class JobQuestion extends CoordinatorQuestion {
   }
 
   /** Prints a job that was followed, and returns the exit code for its state. */
-  final int conclude(JobWatch watch, JobDetails job) {
+  final int conclude(JobWatch watch, JobDetails ended, @Nullable Duration timeout) {
     LiveLine.finish();
-
     try {
-      JobSpec spec = jobs().spec(job.job().job());
+      JobSpec spec = jobs().spec(ended.job().job());
+      JobDetails job = compared(ended, spec, timeout);
       JobDetails withoutNotes =
           new JobDetails(
               job.job(),
@@ -217,7 +242,8 @@ abstract class JobQuestion extends CoordinatorQuestion {
               List.of(),
               job.contributors(),
               job.externalValidation(),
-              List.of());
+              List.of(),
+              job.modelComparison());
       show(
           job,
           job.status(),
@@ -232,9 +258,9 @@ abstract class JobQuestion extends CoordinatorQuestion {
     } catch (UserErrorException e) {
       // The coordinator may have left meanwhile. That does not change how the job ended.
       err().println("tributary: " + OneLine.ofEach(e.getMessage()));
-      output.print(job, out -> JobTexts.line(out, job.job()));
+      output.print(ended, out -> JobTexts.line(out, ended.job()));
     }
-    return JobWatch.exitCode(job.job());
+    return JobWatch.exitCode(ended.job());
   }
 
   final Submission resolve(StatedJob stated) {
@@ -294,7 +320,9 @@ abstract class JobQuestion extends CoordinatorQuestion {
             bytes ->
                 LiveLine.show(
                     "uploading the base model: %d of %d MB"
-                        .formatted(bytes / 1_000_000, job.model().base().bytes() / 1_000_000)));
+                        .formatted(
+                            bytes / 1_000_000,
+                            job.files().stream().mapToLong(BaseModel::bytes).sum() / 1_000_000)));
   }
 
   final <T> int tell(T answer, BiConsumer<PrintWriter, T> text) {

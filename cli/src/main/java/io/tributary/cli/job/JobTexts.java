@@ -2,10 +2,12 @@ package io.tributary.cli.job;
 
 import io.tributary.cli.progress.JobLine;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.job.ValidationJob;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.time.Durations;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.coordinator.job.JobStatus;
@@ -69,7 +71,7 @@ final class JobTexts {
         job.submittedBy() == null ? "" : " by " + job.submittedBy());
     if (JobResults.isDeleted(job)) {
       out.printf("model %s, whose files were deleted%n", job.modelDigest());
-    } else if (job.modelDigest() != null) {
+    } else if (job.modelDigest() != null && spec.compare() == null) {
       out.printf("model %s in %s%n", job.modelDigest(), job.modelDirectory());
     }
     status(out, details, spec);
@@ -116,6 +118,17 @@ final class JobTexts {
           .findFirst()
           .map(Round::privateRemark)
           .ifPresent(out::println);
+    }
+  }
+
+  /** Prints the tables of a job's comparison, or where the one that follows it stands. */
+  static void comparison(PrintWriter out, JobDetails job, JobSpec spec) {
+    if (job.modelComparison() != null) {
+      out.print("\n" + new Sheet(job.modelComparison().tables()).terminal());
+    } else if (spec.compareAfter() != null && JobViews.state(job.job()) == ShownState.COMPLETED) {
+      out.printf(
+          "%nIts comparison with the model that it continued has no result: `tributary job show %s` says why.%n",
+          ComparisonJob.nameAfter(spec));
     }
   }
 
@@ -170,7 +183,7 @@ final class JobTexts {
           .ifPresent(time -> out.println("Its rounds end in about " + time + "."));
     }
     tasks(out, job);
-    if (objective == Objective.ANALYSIS) {
+    if (objective == Objective.ANALYSIS || objective == Objective.COMPARISON) {
       return; // its rounds have no loss
     }
     Optional<RunResult.Answered> statistics = RunResult.of(spec, job).statistics();

@@ -124,11 +124,12 @@ final class JobWatch {
       ending.scores(run);
       run.kept().flatMap(Round::answerShares).ifPresent(shares -> ending.add(shares.notes()));
       Optional.ofNullable(job.missingSites())
-          .filter(sites -> !sites.isEmpty())
+          .filter(sites -> !sites.isEmpty() && spec.compare() == null)
           .ifPresent(sites ->
               ending.warning(
                   "These sites took no part: " + String.join(", ", sites.keySet()) + "."));
     }
+    Optional.ofNullable(details.modelComparison()).ifPresent(ending::comparison);
     ending.add(JobViews.notesIn(details));
     return ending;
   }
@@ -168,7 +169,8 @@ final class JobWatch {
               List.of(),
               List.of(),
               null,
-              List.of());
+              List.of(),
+              null);
     }
     return follow(first, timeout, /* leavesRepeat= */ true);
   }

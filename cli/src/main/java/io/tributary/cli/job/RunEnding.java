@@ -12,6 +12,7 @@ import io.tributary.common.measures.Scored;
 import io.tributary.coordinator.job.BestRound;
 import io.tributary.coordinator.job.JobNote;
 import io.tributary.coordinator.job.RoundRecord;
+import io.tributary.coordinator.results.ComparisonResult;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.results.Round;
 import io.tributary.coordinator.results.RoundsTable;
@@ -102,6 +103,12 @@ public final class RunEnding {
     if (job.protectsRecords()) {
       result("  " + round.privateRemark());
     }
+  }
+
+  /** Says which model is better, and what qualifies that. */
+  public void comparison(ComparisonResult found) {
+    found.findings().forEach(this::result);
+    found.warnings().forEach(this::warning);
   }
 
   private static String scored(JobSpec job, Scored scored) {

@@ -18,6 +18,14 @@ final class WaitOptions {
   @Option(names = "--timeout", paramLabel = "SECONDS", description = TIMEOUT)
   private @Nullable Integer seconds;
 
+  /** For a verb that always waits. */
+  static WaitOptions upTo(@Nullable Integer seconds) {
+    WaitOptions options = new WaitOptions();
+    options.wanted = true;
+    options.seconds = seconds;
+    return options;
+  }
+
   @Nullable Duration timeout() {
     Require.that(wanted || seconds == null, "--timeout limits the waiting: add --wait");
     return timeout(seconds);

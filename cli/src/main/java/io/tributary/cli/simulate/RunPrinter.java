@@ -15,8 +15,10 @@ import io.tributary.common.job.Scores;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.model.TuningRules;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.JobMethod;
+import io.tributary.coordinator.results.ComparisonResult;
 import io.tributary.coordinator.results.RoundsTable;
 import io.tributary.simulation.run.RunListener;
 import io.tributary.simulation.run.RunOutcome;
@@ -33,6 +35,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Tells the user how one simulation goes. */
 final class RunPrinter implements RunListener {
@@ -118,6 +121,8 @@ final class RunPrinter implements RunListener {
     }
     outcome.analysis().ifPresent(report -> out.printf("%n%s%n", report.text()));
 
+    Optional<ComparisonResult> compared = outcome.modelComparison();
+    compared.ifPresent(found -> out.print("\n" + new Sheet(found.tables()).terminal()));
     ending.outcome(job.name(), result.outcome(), result.rounds(), result.reason());
     if (!job.method().isAnalysis()) {
       display.addTo(ending, result);
@@ -136,7 +141,10 @@ final class RunPrinter implements RunListener {
     if (outcome.externalValidation() != null) {
       ending.externalValidation(job, outcome.externalValidation());
     }
-    ending.result(outcome.realSites().text());
+    compared.ifPresent(ending::comparison);
+    if (job.compare() == null) {
+      ending.result(outcome.realSites().text());
+    }
     if (reported) {
       ending.print(out, "the report");
     } else {
@@ -165,7 +173,9 @@ final class RunPrinter implements RunListener {
           "The activations did not fit into memory, so each step computed them again. That changes"
               + " only the time.");
     }
-    if (!(options.data() instanceof SimulatedData.Texts) && share(options) < 1) {
+    if (options.job().compare() == null
+        && !(options.data() instanceof SimulatedData.Texts)
+        && share(options) < 1) {
       lines.add(
           "Each round trained at %s of %s sites; --cohort %2$s takes all."
               .formatted(options.job().round().cohort(), trainingSites(options)));

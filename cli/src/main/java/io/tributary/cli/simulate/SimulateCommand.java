@@ -499,7 +499,8 @@ public final class SimulateCommand extends Verb {
     if (out != null) {
       more.add("The report is " + outcome.writeReport());
     }
-    if (!outcome.options().job().method().isAnalysis()) {
+    boolean compares = outcome.options().job().compare() != null;
+    if (!outcome.options().job().method().isAnalysis() && !compares) {
       more.add(
           out == null
               ? "The model is deleted now; --out DIR keeps it."
@@ -507,12 +508,13 @@ public final class SimulateCommand extends Verb {
     } else if (completed) {
       more.add(
           out == null
-              ? "--out DIR keeps the result, with CSV files and a report that has plots and a methods paragraph."
+              ? "--out DIR keeps the result, with CSV files and a report"
+                  + (compares ? "." : " that has plots and a methods paragraph.")
               : "Each of its tables is a CSV file beside it.");
     }
     if (study != null) {
       StudyFolder.markEnded(job, outcome);
-    } else if (out != null && completed) {
+    } else if (out != null && completed && !compares) {
       more.addAll(NextSteps.afterSimulation(outcome.options().job(), out));
     }
     print(

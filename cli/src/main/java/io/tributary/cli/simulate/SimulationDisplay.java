@@ -22,7 +22,9 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -44,6 +46,7 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
   private final LongAdder steps = new LongAdder();
   private final LongAdder tasks = new LongAdder();
   private final SolveProgress solve = new SolveProgress();
+  private final Map<String, Double> compared = new ConcurrentHashMap<>();
   private final JobSpec job;
   private final RoundsTable table;
   private final List<RoundRecord> records = new ArrayList<>();
@@ -123,7 +126,7 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
         largestBytes,
         largestBytes == 1 ? unit.replaceFirst("s$", "") : unit,
         sites == 1 ? "" : " each");
-    if (objective == Objective.ANALYSIS) {
+    if (objective == Objective.ANALYSIS || objective == Objective.COMPARISON) {
       return;
     }
     reading.ifPresent(out::println);
@@ -148,6 +151,11 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
   }
 
   @Override
+  public void comparing(String site, double share) {
+    compared.put(site, share);
+  }
+
+  @Override
   public void taskOver() {
     tasks.increment();
   }
@@ -160,7 +168,7 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
     if (steps.sum() == 0 && line.outcome().equals("committed")) {
       earlierSteps.add(Math.round(stepsOfSite * line.selected()));
     }
-    if (objective != Objective.ANALYSIS) {
+    if (objective != Objective.ANALYSIS && objective != Objective.COMPARISON) {
       if (!resumed && earlierSteps.sum() > 0 && steps.sum() > 0) {
         resumed = true;
         say("The rounds above are from an earlier call, which resumes here.");
@@ -172,6 +180,10 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
 
   @Override
   public Activity get() {
+    if (!compared.isEmpty()) {
+      double done = compared.values().stream().mapToDouble(share -> share).sum() / sites;
+      return Activity.working("comparing the models: " + Math.round(100 * done) + "% done");
+    }
     if (allSteps == 0) {
       return Activity.working("splitting the data among the sites");
     }
@@ -263,7 +275,9 @@ final class SimulationDisplay implements SimulationListener, Supplier<Activity> 
       }
       return;
     }
-    say("%nModel %s", result.modelDigest());
+    if (objective != Objective.COMPARISON) {
+      say("%nModel %s", result.modelDigest());
+    }
     if (result.droppedSites() > 0) {
       say(
           "The run had %s%s.",

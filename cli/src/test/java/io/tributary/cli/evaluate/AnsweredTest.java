@@ -3,6 +3,8 @@ package io.tributary.cli.evaluate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.tributary.client.answers.Answered;
+import io.tributary.client.answers.Question;
 import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;
 import io.tributary.common.scores.Interval;

@@ -83,7 +83,7 @@ class JobTextsTest {
             null);
     JobTexts.status(
         new PrintWriter(text, true),
-        new JobDetails(view, status, List.of(), List.of(), null, List.of()),
+        new JobDetails(view, status, List.of(), List.of(), null, List.of(), null),
         JobSpec.fromYaml(
             "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
     assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");

@@ -46,7 +46,8 @@ class JobWatchTest {
         List.of(),
         List.of(),
         null,
-        List.of());
+        List.of(),
+        null);
   }
 
   /** No state stands for a coordinator that does not answer. */

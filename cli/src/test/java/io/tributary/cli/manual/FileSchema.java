@@ -112,6 +112,8 @@ enum FileSchema {
           .properties()
           .forEach(key -> properties(job, "data").putIfAbsent(key.getKey(), key.getValue()));
     }
+    // A user writes a model's name, and only a complete job has all its keys.
+    job.withObject("/properties/compare").set("items", RecordSchema.typed("object", "string"));
     properties(job, "schedule").set("passes", RecordSchema.of(Integer.class));
     ObjectNode text = RecordSchema.of(String.class);
     properties(job, "data").set("entities", RecordSchema.typed("array").set("items", text));

@@ -20,6 +20,7 @@ import io.tributary.client.train.ProgramFile;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.training.TrainingEngine;
@@ -152,7 +153,11 @@ final class DatasetTrainers {
     if (job.asksStatistics()) {
       return statistics;
     }
-    if (!(job.modelConfig() instanceof ExternalConfig external)) {
+    if (job.compare() != null && texts != null) {
+      ComparisonJob.readings(job).forEach(engines::requireAble);
+      return texts;
+    }
+    if (job.compare() != null || !(job.modelConfig() instanceof ExternalConfig external)) {
       if (texts == null) {
         throw new TaskRefusedException(
             "this site has no texts and no table: its own file states no data, so it takes jobs"

@@ -10,6 +10,8 @@ import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.TrainingEngine;
+import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
@@ -65,6 +67,10 @@ final class SiteEngines {
     if (pretrained != null) {
       pretrained.requireAble(job.modelConfig());
     }
+  }
+
+  DecodingEngine.Factory decoders() {
+    return pretrained == null ? DecodingEngines.cached() : pretrained.decoders();
   }
 
   MemoryNeed need(TransformerConfig model) {

@@ -15,6 +15,7 @@ import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableColumns;
 import io.tributary.client.process.EngineRules;
 import io.tributary.client.terms.TaskOrder;
+import io.tributary.client.train.ComparisonTask;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -32,6 +33,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.backend.BackendKind;
@@ -209,6 +211,13 @@ public final class SiteTrainers implements LocalTrainer {
   @Override
   public LocalEvaluation evaluate(EvaluationTask task, TaskControl control) {
     return trainer(task.job()).evaluate(task, control);
+  }
+
+  @Override
+  public ComparisonCounts compare(ComparisonTask task, TaskControl control) {
+    return trainer(task.job()) instanceof ModelTrainer own
+        ? own.compare(task, engines.decoders(), control)
+        : LocalTrainer.super.compare(task, control);
   }
 
   @Override

@@ -7,11 +7,16 @@ import io.tributary.client.data.site.SiteTable;
 import io.tributary.client.data.site.SiteTexts;
 import io.tributary.client.data.tables.Table;
 import io.tributary.client.data.tables.TableExamples;
+import io.tributary.client.train.ComparisonTask;
 import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.client.train.data.SharedRecords;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.FixedSplit;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelToCompare;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.program.Trait;
 import io.tributary.common.runtime.Derived;
@@ -23,6 +28,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** What one job takes from a site's records without noise. They are sketched when first needed. */
@@ -60,7 +66,9 @@ public final class ExactRelease {
   /** Returns that of such a job. It is empty if only a trainer of the site's own knows the data. */
   public static Optional<ExactRelease> ofModel(
       JobSpec job, SitePolicy policy, Function<JobSpec, Optional<SiteData>> source) {
-    if (!isOfModel(job) || job.model().external() != null) {
+    if (job.compare() != null) {
+      return ofComparison(job, policy, source.apply(job));
+    } else if (!isOfModel(job) || job.model().external() != null) {
       return Optional.empty();
     }
     SiteData data = source.apply(job).orElse(null);
@@ -98,6 +106,47 @@ public final class ExactRelease {
           Outlook.UNSUITED.cause(null));
     }
     return Optional.empty();
+  }
+
+  /**
+   * A table's rows count as those that all models can read, so that a model which leaves out one
+   * person makes a near repeat.
+   */
+  private static Optional<ExactRelease> ofComparison(
+      JobSpec job, SitePolicy policy, Optional<SiteData> data) {
+    List<JobSpec> readings = ComparisonJob.readings(job);
+    if (!(data.orElse(null) instanceof SiteTable site) || site.images().isPresent()) {
+      return ofModel(readings.getFirst(), policy, _ -> data)
+          .map(first -> new ExactRelease(job, policy, first::rows));
+    }
+    return Optional.of(ofSets(job, policy, () -> comparedRows(job, site, policy.leastCell())));
+  }
+
+  private static Map<String, RowSet> comparedRows(JobSpec job, SiteTable site, int cell) {
+    TableSketches sketches = new TableSketches(site.table());
+    SharedRecords usable = new SharedRecords(new ComparisonTask(job, _ -> false), site);
+    Map<String, RowSet> sets =
+        sketches.of(
+            ((SiteTable) usable.data()).rows(),
+            ComparisonJob.readings(job).stream()
+                .map(JobSpec::data)
+                .flatMap(rules ->
+                    Stream.concat(
+                        Stream.of(rules.label().name()),
+                        rules.features().stream().map(Feature::name)))
+                .distinct()
+                .toList());
+    for (ModelToCompare model : job.compare().reversed()) {
+      for (ModelToCompare.Training training : model.trainedBy().reversed()) {
+        if (training.seed() != null) {
+          JobSpec split = model.job(job.name(), job.dataset(), training);
+          sketches
+              .of(site.examples(split, toldByThePlan -> {}), FixedSplit.seed(split), cell)
+              .forEach(sets::putIfAbsent);
+        }
+      }
+    }
+    return sets;
   }
 
   static ExactRelease ofNetwork(JobSpec job, SitePolicy policy, long[] persons) {

@@ -1,10 +1,12 @@
 package io.tributary.client.consent;
 
 import io.tributary.client.analysis.ReleasePolicy;
+import io.tributary.client.config.MetricNames;
 import io.tributary.client.config.SitePolicy;
 import io.tributary.client.config.TrustedSites;
 import io.tributary.common.algorithm.QFedAvg;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.model.ExternalConfig;
@@ -23,6 +25,9 @@ import org.slf4j.LoggerFactory;
 /** Checks a job against a {@link SitePolicy}. The coordinator may hear every objection. */
 public final class PolicyChecks {
 
+  private static final String UNLISTED_MODEL =
+      "this site's policy.models has neither the model's preset nor its digest";
+
   private PolicyChecks() {}
 
   /**
@@ -31,6 +36,34 @@ public final class PolicyChecks {
    * io.tributary.common.model.TransformerConfig#MAX_LAYERS}.
    */
   public static Optional<String> objectionToModel(SitePolicy policy, JobSpec job) {
+    return (job.compare() == null ? objectionToSize(policy, job) : objectionToModels(policy, job))
+        .or(() -> objectionToSum(policy, job))
+        .or(() -> objectionToTrust(policy, job))
+        .or(() -> objectionToTerms(policy, job));
+  }
+
+  /** Holds each model of a comparison to the limits of a job's one model. */
+  private static Optional<String> objectionToModels(SitePolicy policy, JobSpec job) {
+    if (!lets(policy, MetricNames.SCORES)) {
+      return Optional.of("this site's policy.metrics lets no " + MetricNames.SCORES + " leave");
+    }
+    return job.compare().stream()
+        .flatMap(model -> {
+          JobSpec own = model.reading(job.name(), job.dataset());
+          return objectionToSize(policy, own)
+              .or(() ->
+                  Optional.of("the model exceeds this site's policy.max-model-bytes")
+                      .filter(_ ->
+                          model.fittedBytes() != null
+                              && model.fittedBytes() > policy.maxModelBytes()))
+              .or(() -> Optional.of(UNLISTED_MODEL).filter(_ -> lacksModel(policy, own)))
+              .map(why -> model.name() + ": " + why)
+              .stream();
+        })
+        .findFirst();
+  }
+
+  private static Optional<String> objectionToSize(SitePolicy policy, JobSpec job) {
     if (policy.columns() != null) {
       List<String> others =
           columnsOf(job).filter(name -> !policy.columns().contains(name)).toList();
@@ -48,9 +81,7 @@ public final class PolicyChecks {
         ? Optional.of(
             "the model has %s bytes but this site's policy.max-model-bytes is %s"
                 .formatted(bytes, policy.maxModelBytes()))
-        : objectionToSum(policy, job)
-            .or(() -> objectionToTrust(policy, job))
-            .or(() -> objectionToTerms(policy, job));
+        : Optional.empty();
   }
 
   /** The members are checked only after round 0, whose evaluation already spends budget. */
@@ -76,6 +107,9 @@ public final class PolicyChecks {
     if (job.method().isAnalysis()) {
       return job.analysis().columnNames().stream();
     }
+    if (job.compare() != null) {
+      return ComparisonJob.readings(job).stream().flatMap(PolicyChecks::columnsOf).distinct();
+    }
     if (job.asksStatistics()) {
       return job.data().columns().stream().map(Statistics.Column::name);
     }
@@ -92,7 +126,7 @@ public final class PolicyChecks {
       why = "this site's policy.jobs has neither the job's name nor its digest";
 
     } else if (lacksModel(policy, job)) {
-      why = "this site's policy.models has neither the model's preset nor its digest";
+      why = UNLISTED_MODEL;
     } else if (job.algorithmUsed() instanceof QFedAvg
         && !lets(policy, JobSpec.TRAINING_METRICS.get(0))) {
       why =

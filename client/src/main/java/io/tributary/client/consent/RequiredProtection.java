@@ -29,8 +29,11 @@ final class RequiredProtection {
       case DIFFERENTIAL_PRIVACY ->
           hasNoise(program) || isOpenedByItsOwnKey(program)
               ? Optional.empty()
-              : Optional.of(
-                  "this site requires differential privacy: add `privacy: {protect: record, epsilon: 3, delta: 1e-6}` to the job, with an epsilon of your choice, or let the site write `policy: {require: secure-aggregation}` into its file");
+              : job.compare() != null
+                  ? Optional.of(
+                      "this site requires differential privacy, and a comparison has no noise: its steward can run `tributary evaluate` there")
+                  : Optional.of(
+                      "this site requires differential privacy: add `privacy: {protect: record, epsilon: 3, delta: 1e-6}` to the job, with an epsilon of your choice, or let the site write `policy: {require: secure-aggregation}` into its file");
     };
   }
 

@@ -39,6 +39,9 @@ record ExplanationText(UpdateExplanation leaving) {
     if (leaving.analysis() != null) {
       return out + leaving.analysis().text() + "\n" + String.join("\n  ", leaving.masks()) + "\n";
     }
+    if (leaving.masks().contains(Disclosure.COMPARISON.text())) {
+      return out + "\n" + String.join("\n", leaving.masks()) + "\n";
+    }
     boolean onlyScores = leaving.headSums() == null && leaving.tensors().isEmpty();
     line(
         out,

@@ -4,10 +4,12 @@ import io.tributary.client.config.MetricNames;
 import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.terms.PrivateTerms;
 import io.tributary.common.config.OneLine;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.DraftedSettings;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.job.ModelToCompare;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.page.Sheet;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +52,7 @@ public final class ReviewOpening {
         "Data set",
         Objects.toString(
             job.dataset(),
-            job.method().isAnalysis() || job.asksStatistics() || job.model().external() == null
+            job.method().isAnalysis() || job.hasNoModel() || job.model().external() == null
                 ? "This site's default data set."
                 : "The data that this site gives its own trainer."));
     facts.put(
@@ -89,6 +92,8 @@ public final class ReviewOpening {
       sentences.add(Disclosure.STATISTICS.text());
       sentences.add(
           "The coordinator sees this site's own numbers, without noise. The records themselves stay here.");
+    } else if (program.evaluation() == RoundProgram.Evaluation.COMPARISON) {
+      sentences.addAll(ofComparison(job));
     } else if (program.evaluation() == RoundProgram.Evaluation.VALIDATION) {
       if (program.releases().isEmpty()) {
         sentences.add("The job only evaluates a model, so no model update leaves.");
@@ -131,17 +136,27 @@ public final class ReviewOpening {
               && TunedDefaults.followsData(job)
               && job.objective() == Objective.LANGUAGE_MODEL;
       case LABELS ->
-          !job.method().isAnalysis()
-              && !job.asksStatistics()
-              && !new JobClasses(job).names().isEmpty();
+          !job.method().isAnalysis() && !job.hasNoModel() && !new JobClasses(job).names().isEmpty();
       case SEED ->
-          !job.method().isAnalysis() && !job.asksStatistics() && job.model().external() != null;
+          !job.method().isAnalysis() && !job.hasNoModel() && job.model().external() != null;
       default -> true;
     };
   }
 
   private static String afterAWithdrawal() {
     return "If a person withdraws and such a job runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
+  }
+
+  private static List<String> ofComparison(JobSpec job) {
+    return List.of(
+        "The job trains nothing. It scores these models here: %s."
+            .formatted(
+                job.compare().stream().map(ModelToCompare::name).collect(Collectors.joining(", "))),
+        ComparisonJob.scoresAll(job)
+            ? "It scores all of this site's records."
+            : "It scores all of this site's records, or only the validation set if a model was trained on them.",
+        Disclosure.COMPARISON.text(),
+        "The records and the models' answers stay here.");
   }
 
   private static List<String> ofAnalysis(JobSpec job) {

@@ -35,6 +35,7 @@ import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.ValidationJob;
 import io.tributary.common.masks.Members;
+import io.tributary.common.program.Disclosure;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.Trait;
 import io.tributary.common.stated.FileDigests;
@@ -265,7 +266,10 @@ public record UpdateExplanation(
                   (table, columns) ->
                       compare.accept(ExactRelease.ofStatistics(job, policy, table, columns))));
     } else {
-      notes.addAll(masks(identity, policy, job));
+      notes.addAll(
+          job.compare() == null
+              ? masks(identity, policy, job)
+              : List.of(Disclosure.COMPARISON.text()));
       ExactRelease.ofModel(job, policy, any -> SiteTrainers.data(trainer, job)).ifPresent(compare);
     }
     parts.put("masks", List.copyOf(notes));
@@ -436,7 +440,8 @@ public record UpdateExplanation(
     int values = job.updateLayout().trainableCount();
     double bytesPerValue = (double) encoding.byteCount(values) / values;
     boolean joint = job.method() == Method.JOINT_STEPS;
-    boolean updates = !Trait.SINGLE_PASS.holdsFor(job) && !ValidationJob.isOne(job);
+    boolean updates =
+        !Trait.SINGLE_PASS.holdsFor(job) && !ValidationJob.isOne(job) && job.compare() == null;
     return new UpdateExplanation(
         site.value(),
         job.name(),

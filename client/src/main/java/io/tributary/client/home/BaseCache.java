@@ -9,6 +9,7 @@ import io.tributary.common.wire.Manifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The base models that a site has received, kept across jobs: {@code DIGEST.base} once a file has
@@ -40,8 +41,10 @@ public final class BaseCache {
 
   /**
    * Starts to receive one, or goes on; {@code whole} is called when chunks have made it complete.
+   * No file that the same job needs makes room for it.
    */
-  public ModelDownload receive(BaseModel base, Manifest manifest, Runnable whole)
+  public ModelDownload receive(
+      BaseModel base, List<BaseModel> needed, Manifest manifest, Runnable whole)
       throws IOException {
     DurableFiles.createOwnerOnlyDirectories(directory);
     DurableFiles.syncDirectory(directory.toAbsolutePath().getParent());
@@ -54,6 +57,7 @@ public final class BaseCache {
     for (Path old :
         SiteHome.newestFirst(directory, "*").stream()
             .filter(file -> !file.equals(part(base)))
+            .filter(file -> needed.stream().noneMatch(each -> file.equals(each.in(directory))))
             .skip(MAX_BASES - 1)
             .toList()) {
       Files.delete(old);

@@ -173,9 +173,7 @@ final class JobReviews {
         "columns that it reads",
         columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
         "what leaves",
-        leaving.statistics() != null
-                || leaving.analysis() != null
-                || Trait.SINGLE_PASS.holdsFor(job)
+        job.hasNoModel() || leaving.analysis() != null || Trait.SINGLE_PASS.holdsFor(job)
             ? (job.protectsRecords() ? "noisy" : "exact") + " counts and sums"
             : String.format(
                 Locale.ROOT,

@@ -311,7 +311,7 @@ public final class SitePage implements PageServer.Subject {
   private Sheet.Section leaving(Optional<UpdateTerms> last) {
     Map<String, Cell> facts =
         last.map(terms ->
-                terms.job().asksStatistics() || terms.job().method().isAnalysis()
+                terms.job().hasNoModel() || terms.job().method().isAnalysis()
                     ? facts(
                         "for job",
                         terms.job().name(),

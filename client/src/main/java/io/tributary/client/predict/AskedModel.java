@@ -1,19 +1,27 @@
 package io.tributary.client.predict;
 
+import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.methods.AnalysisState;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.job.DataRules;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelSpec;
 import io.tributary.common.job.Objective;
+import io.tributary.common.job.RoundRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
+import io.tributary.common.model.RecurrentConfig;
+import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.VisionRules;
 import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;
 import io.tributary.training.hub.Hub;
@@ -28,6 +36,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -170,6 +179,40 @@ public record AskedModel(
         path
             + " holds an analysis that cannot predict: only completed trees and linear, logistic or Poisson regressions can. `tributary model show` prints its result. If the job was interrupted, resume it first");
     return model;
+  }
+
+  /** Returns a job that reads data as the model does, for when its own job is not known. */
+  public JobSpec readingJob() {
+    ModelConfig config = description.config();
+    Map<String, Object> keys = Kinds.parameters(config);
+    DataRules.Builder data = DataRules.builder();
+    if (config instanceof TableConfig table) {
+      data.features(table.features()).label(table.label()).image(table.image());
+      keys =
+          table.network().isEmpty()
+              ? Map.of("preset", classes().isEmpty() ? "linear-regression" : "logistic-regression")
+              : Map.of("network", table.network());
+    } else {
+      // A model of round 0 is an import.
+      data.classes(classes().isEmpty() ? null : classes())
+          .beginToken(
+              Objective.of(config) == Objective.LANGUAGE_MODEL
+                  && (config.base() != null || description.round() == 0))
+          .patientIds(VisionRules.of(config).isPresent());
+    }
+    if (config instanceof RecurrentConfig recurrent) {
+      keys.put("recurrent", new ModelSpec.Recurrent(recurrent.cell(), recurrent.embeddingWidth()));
+    }
+    Map<String, Object> model = keys;
+    return Require.checked(() ->
+        JobSpec.builder()
+            .name("evaluate")
+            .rounds(1)
+            .model(Kinds.create(ModelSpec.class, model))
+            .data(data.build())
+            .local(LocalTraining.ofSteps(1, 1, 1))
+            .round(RoundRules.builder().cohort(1).build())
+            .build());
   }
 
   public TextTokenizer openTokenizer() {

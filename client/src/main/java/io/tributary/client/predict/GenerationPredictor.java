@@ -19,6 +19,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -58,9 +59,19 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   }
 
   public GenerationPredictor(AskedModel model, boolean chats, int maxTokens) {
-    this.settings = GenerationSettings.of(TokenChoice.SamplingSettings.greedy(), maxTokens);
-    this.model = new LanguageModel(model);
+    GenerationSettings checked = greedy(maxTokens); // before a model is opened
+    this(new LanguageModel(model), chats, checked.maxTokens());
+  }
+
+  /** Takes a model that is open, and closes it with this. */
+  public GenerationPredictor(LanguageModel model, boolean chats, int maxTokens) {
+    this.settings = greedy(maxTokens);
+    this.model = model;
     this.chats = chats;
+  }
+
+  private static GenerationSettings greedy(int maxTokens) {
+    return GenerationSettings.of(TokenChoice.SamplingSettings.greedy(), maxTokens);
   }
 
   /** A think block counts towards an answer's length. */
@@ -77,7 +88,8 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
 
   @Override
   public List<Prediction> predictAll(List<? extends String> prompts) {
-    return answer(prompts, prompt -> queryOf(List.of(Message.of(Message.Role.USER, prompt))))
+    return answer(
+            prompts, prompt -> queryOf(List.of(Message.of(Message.Role.USER, prompt))), _ -> {})
         .stream()
         .map(Reply::prediction)
         .toList();
@@ -88,6 +100,11 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
    * text.
    */
   public List<Reply> answerAll(List<List<Message>> conversations) {
+    return answerAll(conversations, _ -> {});
+  }
+
+  /** The same for a caller that hears how many are done. */
+  public List<Reply> answerAll(List<List<Message>> conversations, IntConsumer done) {
     return answer(
         conversations,
         messages -> {
@@ -98,7 +115,8 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
             throw new IllegalArgumentException("the prompt is empty");
           }
           return queryOf(messages);
-        });
+        },
+        done);
   }
 
   /**
@@ -142,7 +160,8 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   }
 
   /** Starts one batch at a time, so that other threads' calls come between. */
-  private <I> List<Reply> answer(List<? extends I> inputs, Function<I, Query> query) {
+  private <I> List<Reply> answer(
+      List<? extends I> inputs, Function<I, Query> query, IntConsumer done) {
     Reply[] replies = new Reply[inputs.size()];
     calls.readLock().lock();
     try {
@@ -158,7 +177,11 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
         List<Answer> answers = model.start(List.copyOf(batch.values()));
         try {
           Iterator<Integer> places = batch.keySet().iterator();
-          answers.forEach(answer -> replies[places.next()] = reply(answer, answer.note()));
+          for (Answer answer : answers) {
+            int place = places.next();
+            replies[place] = reply(answer, answer.note());
+            done.accept(place + 1);
+          }
         } finally {
           answers.forEach(Answer::cancel);
         }

@@ -19,6 +19,7 @@ import io.tributary.training.decode.GenerationSettings;
 import io.tributary.training.decode.ScoredToken;
 import io.tributary.training.decode.TokenText;
 import io.tributary.training.decode.TokenizerText;
+import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.pretrained.BaseTokenizers;
 import io.tributary.training.tokens.ByteTokenizer;
 import io.tributary.training.tokens.TextTokenizer;
@@ -97,6 +98,20 @@ public final class LanguageModel implements AutoCloseable {
 
   /** The same with another tokenizer, or without the key-value cache. */
   public LanguageModel(AskedModel model, Path tokenizerFile, boolean cached) {
+    this(
+        model,
+        tokenizerFile,
+        cached ? DecodingEngines.cached() : DecodingEngines.uncached(),
+        ThreadsVariable.orAllCores());
+  }
+
+  /** The same on the engines and the threads that a site has chosen. */
+  public LanguageModel(AskedModel model, DecodingEngine.Factory engines, int threads) {
+    this(model, model.path().resolve(ModelDirectory.TOKENIZER_FILE), engines, threads);
+  }
+
+  private LanguageModel(
+      AskedModel model, Path tokenizerFile, DecodingEngine.Factory engines, int threads) {
     NativeDirectory.offerToNd4j();
     this.config = model.description().textConfig();
     this.tokenizerFile = tokenizerFile;
@@ -106,12 +121,7 @@ public final class LanguageModel implements AutoCloseable {
         tokenizer instanceof ByteTokenizer
             ? new ByteText(config.vocabularySize())
             : new TokenizerText(tokenizer, config.vocabularySize());
-    this.loop =
-        new DecodingLoop(
-            config,
-            model.weights().get(),
-            cached ? DecodingEngines.cached() : DecodingEngines.uncached(),
-            ThreadsVariable.orAllCores());
+    this.loop = new DecodingLoop(config, model.weights().get(), engines, threads);
   }
 
   /** Whether a model was made or trained for conversations. Any other can only imitate one. */

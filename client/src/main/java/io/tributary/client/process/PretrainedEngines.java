@@ -12,6 +12,8 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.training.GpuCard;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.backend.BackendKind;
+import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.engine.LanguageModelEngine;
 import io.tributary.training.engine.Precision;
 import io.tributary.training.finetune.FineTuningEngine;
@@ -19,6 +21,7 @@ import io.tributary.training.finetune.MemoryNeed;
 import io.tributary.training.jobs.JobOutline;
 import io.tributary.training.natives.GpuSupport;
 import io.tributary.training.natives.PlatformSupport;
+import io.tributary.training.torch.TorchDecoder;
 import io.tributary.training.torch.TorchEngine;
 import io.tributary.training.torch.TorchRuntime;
 import java.nio.file.Path;
@@ -211,6 +214,14 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
           "the activations do not fit into memory, so each step computes them again (gradient checkpointing)");
     }
     return engine;
+  }
+
+  /** Returns what generates text here. */
+  public DecodingEngine.Factory decoders() {
+    return (model, parameters, sequences) ->
+        needsPyTorch(model)
+            ? new TorchDecoder(runtime, (TransformerConfig) model, parameters, sequences, true)
+            : DecodingEngines.cached().open(model, parameters, sequences);
   }
 
   @Override

@@ -63,7 +63,7 @@ public final class Baseline {
   /** Refuses a job that has no baselines. */
   public static void requirePossible(JobSpec job) {
     Require.that(
-        !job.method().isAnalysis() && !job.asksStatistics(),
+        !job.method().isAnalysis() && !job.hasNoModel(),
         "a comparison is for jobs that train in steps: an analysis already uses the rows of all sites");
     Require.that(
         job.model().external() == null,

@@ -1,6 +1,6 @@
 package io.tributary.client.scoring;
 
-import static io.tributary.client.storage.FinishedModels.JOB_FILE;
+import static io.tributary.common.model.ModelDirectory.JOB_FILE;
 
 import io.tributary.client.SiteConfig;
 import io.tributary.client.consent.Approvals;

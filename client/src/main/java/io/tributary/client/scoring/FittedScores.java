@@ -2,7 +2,7 @@ package io.tributary.client.scoring;
 
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.data.tables.Table;
-import io.tributary.client.data.tables.TableColumns;
+import io.tributary.client.train.data.FittedRows;
 import io.tributary.client.train.data.ScoringSet;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.OneLine;
@@ -13,9 +13,9 @@ import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
 import io.tributary.training.scoring.ScoringProgress;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * constant answer.
  */
 public final class FittedScores {
-  /** A probability that has rounded to 0 counts as this, as in scikit-learn. */
-  private static final double MIN_PROBABILITY = Math.ulp(1.0);
-
   private FittedScores() {}
 
   /** Scores a table, also by the subgroups of a column unless that is null. */
@@ -41,32 +38,25 @@ public final class FittedScores {
       ScoringProgress progress) {
     Consumer<DataProblem> problems =
         problem -> warnings.accept(OneLine.of(problem.toString(), Integer.MAX_VALUE));
-    List<double[]> columns = TableColumns.toPredict(table, model.inputs(), problems);
-    double[] outcomes = TableColumns.outcomes(table, outcome, problems);
+    FittedRows fitted = new FittedRows(model, outcome, table, problems);
     List<String> classes = model.classes();
     IntStream.Builder usable = IntStream.builder();
     List<Double> labels = new ArrayList<>();
     List<ScoredExample> scored = new ArrayList<>();
-    for (int row = 0; row < outcomes.length; row++) {
-      int at = row;
-      double[] answer = model.predict(columns.stream().mapToDouble(column -> column[at]).toArray());
-      double label = outcomes[row];
-      if (!Double.isNaN(label) && Arrays.stream(answer).noneMatch(Double::isNaN)) {
-        Require.that(
-            classes.isEmpty() || (label == (int) label && label >= 0 && label < classes.size()),
-            "%s is %s in row %d but must be one of %s"
-                .formatted(outcome.name(), label, row + 1, classes));
-        labels.add(label);
+    for (int row = 0; row < fitted.count(); row++) {
+      Optional<ScoredExample> example = fitted.score(row);
+      if (example.isPresent()) {
+        labels.add(fitted.label(row));
         usable.add(row);
-        scored.add(scored(label, answer));
+        scored.add(example.get());
       }
-      progress.at("scoring row", row + 1L, outcomes.length);
+      progress.at("scoring row", row + 1L, fitted.count());
     }
     Require.that(!scored.isEmpty(), table.source().path() + " has no row without a missing value");
-    if (scored.size() < outcomes.length) {
+    if (scored.size() < fitted.count()) {
       warnings.accept(
           "%d of %d rows have a missing value, and are not scored"
-              .formatted(outcomes.length - scored.size(), outcomes.length));
+              .formatted(fitted.count() - scored.size(), fitted.count()));
     }
     double[] constant =
         classes.isEmpty()
@@ -87,7 +77,8 @@ public final class FittedScores {
             new TestScores.Base(
                 "one answer for all rows: their "
                     + (classes.isEmpty() ? "mean" : "shares of the classes"),
-                grouped(objective, records, place -> scored(labels.get(place), constant))),
+                grouped(
+                    objective, records, place -> FittedRows.scored(labels.get(place), constant))),
             records.size() < rows.length ? "persons" : "rows",
             classes,
             progress);
@@ -102,12 +93,5 @@ public final class FittedScores {
     return new ScoredRecords(
         objective,
         records.stream().map(record -> IntStream.of(record).mapToObj(examples).toList()).toList());
-  }
-
-  private static ScoredExample scored(double label, double[] answer) {
-    return answer.length == 1
-        ? new ScoredExample.Value(Math.pow(answer[0] - label, 2), label, answer[0])
-        : ScoredExample.Choice.of(
-            -Math.log(Math.max(MIN_PROBABILITY, answer[(int) label])), (int) label, answer);
   }
 }

@@ -61,9 +61,6 @@ import org.slf4j.LoggerFactory;
 public final class FinishedModels {
   private static final Logger LOG = LoggerFactory.getLogger(FinishedModels.class);
 
-  /** The job beside its model, byte for byte, so that the site can train it again alone. */
-  public static final String JOB_FILE = "job.json";
-
   /** Most models that are on their way at once. */
   private static final int MAX_WANTED = 16;
 
@@ -204,7 +201,7 @@ public final class FinishedModels {
       known.digest = entry.resultDigest().hex();
       Optional<Path> cached =
           ModelCache.find(home.models(), known.digest, PolicyChecks.modelBytes(known.job));
-      if (known.job.asksStatistics()
+      if (known.job.hasNoModel()
           || datasets.lackFor(known.job).isPresent()
           || PolicyChecks.objectionToModel(datasets.policyFor(known.job), known.job).isPresent()
           || (cached.isEmpty() && !hasTrained(run))) {
@@ -242,7 +239,7 @@ public final class FinishedModels {
       throw new IOException("its weights are not those that the signed log names");
     }
     DurableFiles.writeOwnerOnly(
-        directory.path().resolve(JOB_FILE), known.model.getJobJson().toByteArray());
+        directory.path().resolve(ModelDirectory.JOB_FILE), known.model.getJobJson().toByteArray());
     trainer.equip(known.job, directory.path());
     BaseModel base = known.job.model().base();
     if (base != null) {

@@ -87,6 +87,7 @@ final class ClearScores {
         null,
         Optional.empty(),
         ScoreWords.countsTokens(job) ? null : main(job, found),
+        null,
         null);
   }
 

@@ -14,6 +14,7 @@ import io.tributary.common.wire.TaskId;
 import io.tributary.common.wire.v1.ConversationFit;
 import io.tributary.common.wire.v1.TaskOffer;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -43,9 +44,10 @@ final class ClientTask {
 
     /**
      * The offer waits for its base model, without whose tokenizer nothing can be planned. The
-     * download is null until the manifest is here.
+     * download is null until the manifest is here. The files are all that its job needs.
      */
-    record ReceivingBase(TaskOffer offer, BaseModel base, ModelDownload download)
+    record ReceivingBase(
+        TaskOffer offer, BaseModel base, List<BaseModel> files, ModelDownload download)
         implements State {}
 
     /** The offer waits until the site's changed data has been read, or is tokenized for it. */

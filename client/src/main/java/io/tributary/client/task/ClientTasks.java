@@ -502,9 +502,9 @@ public final class ClientTasks {
       }
       return;
     }
-    if (task.state instanceof State.ReceivingBase) {
+    if (task.state instanceof State.ReceivingBase lacks) {
       downloads.waitAnew();
-      connection.send(ClientMessages.baseRequest(task.id, null));
+      connection.send(ClientMessages.baseRequest(task.id, lacks.base().digest(), null));
       return;
     }
     if (!(task.state instanceof State.Refused)) {
@@ -534,7 +534,7 @@ public final class ClientTasks {
       Optional<BaseModel> base = admission.lackingBase(job);
       if (base.isPresent()) {
         task.diskBytes += base.get().bytes();
-        task.state = new State.ReceivingBase(offer, base.get(), null);
+        task.state = new State.ReceivingBase(offer, base.get(), admission.files(job), null);
         return;
       }
       TaskOrder order = offers.admit(task, offer, model);
@@ -588,8 +588,11 @@ public final class ClientTasks {
       Manifest file = Manifest.fromProto(offer.getManifest(), setup.limits().forBases());
       ModelDownload download =
           downloads.openBase(
-              lacks.base(), file, () -> agentThread.execute(() -> baseReceived(task)));
-      task.state = new State.ReceivingBase(lacks.offer(), lacks.base(), download);
+              lacks.base(),
+              lacks.files(),
+              file,
+              () -> agentThread.execute(() -> baseReceived(task)));
+      task.state = new State.ReceivingBase(lacks.offer(), lacks.base(), lacks.files(), download);
       LOG.info(
           "task={} receives the base model {}: lacks {}",
           task.id,
@@ -599,7 +602,8 @@ public final class ClientTasks {
       if (download.complete()) {
         baseReceived(task);
       } else {
-        connection.send(ClientMessages.baseRequest(task.id, download.lacking()));
+        connection.send(
+            ClientMessages.baseRequest(task.id, lacks.base().digest(), download.lacking()));
       }
     } catch (IOException e) {
       cannotStore(task, e);

@@ -17,6 +17,7 @@ import io.tributary.client.terms.ReadyUpdate;
 import io.tributary.client.terms.TaskOrder;
 import io.tributary.client.terms.TrainedUpdate;
 import io.tributary.client.terms.UpdateTerms;
+import io.tributary.client.train.ComparisonTask;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalTrainer;
@@ -33,6 +34,7 @@ import io.tributary.common.head.HeadShape;
 import io.tributary.common.head.HeadSums;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.ModelToCompare;
 import io.tributary.common.masks.MaskedRound;
 import io.tributary.common.masks.SummedValues;
 import io.tributary.common.model.TableConfig;
@@ -43,6 +45,7 @@ import io.tributary.common.program.Payload;
 import io.tributary.common.program.RoundProgram;
 import io.tributary.common.program.SolvingProgram;
 import io.tributary.common.program.Trait;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.store.CrashMoment;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.store.DurableFiles;
@@ -437,6 +440,9 @@ public final class ClientTraining {
       var unusedOrRefused = analyses.of(order);
       return new SiteReport(new LocalEvaluation(0, 1), null); // on the wire, any report means yes
     }
+    if (asked == RoundProgram.Evaluation.COMPARISON) {
+      return SiteReport.of(compare(terms.job(), control));
+    }
     if (!PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
         && asked == RoundProgram.Evaluation.VALIDATION) {
       throw new TaskRefusedException(
@@ -474,7 +480,7 @@ public final class ClientTraining {
                 .evaluation(order, digest(weights), () -> evaluated(order, task, control));
     if (!keepsScores(job)) {
       return new SiteReport(
-          found, null, classes.toReport(job, datasets.policyFor(job), trainer), null, null);
+          found, null, classes.toReport(job, datasets.policyFor(job), trainer), null, null, null);
     } else if (!ClearScores.areEnough(job, found.exampleCount(), () -> dataset(job))) {
       throw ClearScores.tooFew();
     }
@@ -482,6 +488,29 @@ public final class ClientTraining {
     return order.masking() == null
         ? report
         : withMaskedScores(report, order, shared, found.answers());
+  }
+
+  private ComparisonCounts compare(JobSpec job, TaskControl control) {
+    control.progress(0, 0);
+    ComparisonTask task = new ComparisonTask(job, training -> hasRead(training, job));
+    return DataChecks.discreetly(
+        job,
+        datasets.policyFor(job),
+        () -> {
+          try {
+            return trainer.compare(task, control);
+          } catch (UserErrorException e) { // its message may quote the data
+            LOG.warn("job={} {}", job.name(), e.getMessage());
+            throw new TaskRefusedException("this site cannot score a model: its log says why", e);
+          }
+        });
+  }
+
+  /** Whether a training may have read a job's data set here. A simulated site has no memory. */
+  private boolean hasRead(ModelToCompare.Training training, JobSpec job) {
+    return storage.isSimulated()
+        || (training.mayShareDataWith(job)
+            && (training.run() == null || storage.folded(training.run()) > 0));
   }
 
   /** Adds this site's part of the job's closing total, unless it has none to give. */

@@ -10,6 +10,7 @@ import io.tributary.common.wire.Manifest;
 import io.tributary.common.wire.TaskId;
 import java.io.IOException;
 import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +39,9 @@ final class ModelDownloads {
     return storage.receive(model, partlyFrozen, whole);
   }
 
-  ModelDownload openBase(BaseModel base, Manifest file, Runnable whole) throws IOException {
-    return storage.bases().orElseThrow().receive(base, file, whole);
+  ModelDownload openBase(BaseModel base, List<BaseModel> needed, Manifest file, Runnable whole)
+      throws IOException {
+    return storage.bases().orElseThrow().receive(base, needed, file, whole);
   }
 
   void keepBase(BaseModel base) throws IOException {

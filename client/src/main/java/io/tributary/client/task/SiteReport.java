@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.TaskId;
@@ -24,13 +25,18 @@ public record SiteReport(
     @Nullable PrivateReport privacy,
     Optional<BitSet> trainingClasses,
     @Nullable MainScore mainScore,
-    @Nullable MaskedScores masked) {
+    @Nullable MaskedScores masked,
+    @Nullable ComparisonCounts comparison) {
   SiteReport(LocalEvaluation evaluation, @Nullable PrivateReport privacy) {
-    this(evaluation, privacy, Optional.empty(), null, null);
+    this(evaluation, privacy, Optional.empty(), null, null, null);
+  }
+
+  static SiteReport of(ComparisonCounts counts) {
+    return new SiteReport(new LocalEvaluation(0, 1), null, Optional.empty(), null, null, counts);
   }
 
   SiteReport with(MaskedScores part) {
-    return new SiteReport(evaluation, privacy, trainingClasses, mainScore, part);
+    return new SiteReport(evaluation, privacy, trainingClasses, mainScore, part, comparison);
   }
 
   Envelope message(TaskId task) {
@@ -57,6 +63,9 @@ public record SiteReport(
     Optional.ofNullable(privacy).ifPresent(report::setPrivacy);
     Optional.ofNullable(mainScore).ifPresent(report::setMainScore);
     Optional.ofNullable(masked).ifPresent(report::setMaskedScores);
+    Optional.ofNullable(comparison)
+        .map(counts -> ByteString.copyFrom(ConfigReader.toCanonicalJson(counts)))
+        .ifPresent(report::setComparisonJson);
     trainingClasses.ifPresent(
         bits -> report.setTrainingClasses(ByteString.copyFrom(bits.toByteArray())));
     return plain.toBuilder().setEvaluationReport(report).build();

@@ -26,6 +26,7 @@ import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.UserErrorException.Kind;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
@@ -46,6 +47,7 @@ import io.tributary.training.finetune.MemoryNeed;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -185,14 +187,14 @@ public final class TaskAdmission implements JobExaminer {
   }
 
   /**
-   * The base model that must come before an offer can be admitted; none if the site refuses the job
+   * The next file that must come before an offer can be admitted; none if the site refuses the job
    * anyway.
    */
   Optional<BaseModel> lackingBase(byte[] jobJson) {
     JobSpec job;
     try {
       job = job(jobJson);
-      if (job.model().base() == null || objection(job).isPresent()) {
+      if (job.files().isEmpty() || objection(job).isPresent()) {
         return Optional.empty();
       }
       requireRoom(job);
@@ -201,12 +203,18 @@ public final class TaskAdmission implements JobExaminer {
     }
     return storage
         .bases()
-        .filter(bases -> !bases.has(job.model().base()))
-        .map(any -> job.model().base());
+        .flatMap(bases -> job.files().stream().filter(file -> !bases.has(file)).findFirst());
+  }
+
+  List<BaseModel> files(byte[] jobJson) {
+    return job(jobJson).files();
   }
 
   /** Refuses a model with a base that the engine which would get it lacks, or has no memory for. */
   private void requireRoom(JobSpec job) {
+    if (job.compare() != null) {
+      ComparisonJob.readings(job).forEach(this::requireRoom);
+    }
     if (job.model().base() == null) {
       return;
     }

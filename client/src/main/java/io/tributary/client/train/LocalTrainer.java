@@ -3,6 +3,7 @@ package io.tributary.client.train;
 import io.tributary.client.data.tables.TableColumns;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TableConfig;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.wire.SiteCheck;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,6 +67,11 @@ public interface LocalTrainer extends AutoCloseable {
    * @throws TaskCancelledException soon after {@code control} says that the task is cancelled
    */
   LocalEvaluation evaluate(EvaluationTask task, TaskControl control);
+
+  /** Scores the models of a job with {@code compare} on the same records. */
+  default ComparisonCounts compare(ComparisonTask task, TaskControl control) {
+    throw new TaskRefusedException("this site's own trainer cannot compare models");
+  }
 
   /**
    * Whether it draws secret random numbers for this job, so that no two computations are alike. A

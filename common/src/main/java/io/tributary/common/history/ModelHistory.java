@@ -27,9 +27,12 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
     return new ModelHistory(origin, List.of());
   }
 
-  /** Whether a job gives a model. Statistics and all analyses but trees give a result instead. */
+  /**
+   * Whether a job gives a model. Statistics, comparisons and all analyses but trees give a result
+   * instead.
+   */
   public static boolean isKeptFor(JobSpec job) {
-    return !job.asksStatistics()
+    return !job.hasNoModel()
         && (!job.method().isAnalysis() || job.analysis().method() == AnalysisRules.Method.TREES);
   }
 

@@ -26,7 +26,7 @@ public final class DraftedSettings {
           settings.add("the context length");
         }
       }
-      case MASKED_LANGUAGE_MODEL, INFILLING, CUSTOM, STATISTICS, ANALYSIS -> {}
+      case MASKED_LANGUAGE_MODEL, INFILLING, CUSTOM, STATISTICS, ANALYSIS, COMPARISON -> {}
     }
     return settings;
   }

@@ -23,7 +23,7 @@ public final class JobClasses {
   public JobClasses(JobSpec job) {
     this.tags = job.objective() == Objective.TOKEN_CLASSIFICATION;
     this.outputs =
-        job.method().isAnalysis() || job.asksStatistics()
+        job.method().isAnalysis() || job.hasNoModel()
             ? List.of()
             : Objects.requireNonNullElse(job.data().classNames(), List.of());
     this.names = namesOf(outputs);

@@ -21,16 +21,19 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.ReadAs;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.tensor.Layout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * One federated training job: everything that coordinator and sites must agree on.
@@ -67,6 +70,8 @@ import java.util.regex.Pattern;
  *     records; default: none
  * @param schedule how a language model's steps are spread over sites and rounds; default: as {@code
  *     local} says
+ * @param compare models that the sites score side by side, in place of training
+ * @param compareAfter true if a comparison of its first model with its last follows the job
  */
 @ReadAs(JobReading.class)
 public record JobSpec(
@@ -93,8 +98,9 @@ public record JobSpec(
     String reference,
     String study,
     List<String> validationSites,
-    ScheduleRules schedule) {
-
+    ScheduleRules schedule,
+    List<ModelToCompare> compare,
+    Boolean compareAfter) {
   /** More rounds than this is a typing error. */
   public static final int MAX_ROUNDS = 1_000_000;
 
@@ -169,10 +175,27 @@ public record JobSpec(
       evaluate = AnalysisJob.fixed("evaluate", evaluate, null);
       algorithm = AnalysisJob.fixed("algorithm", algorithm, null);
     }
-    boolean counts = objective == Objective.STATISTICS;
-    if (counts) { // one evaluation, of a model that nobody reads
+    if (compare != null || objective == Objective.COMPARISON) {
+      Checks.required(ComparisonJob.KEY, compare, "objective: comparison");
+      Checks.absent(
+          "objective",
+          objective == Objective.COMPARISON ? null : objective,
+          "jobs without compare");
+      ComparisonJob.check(name, compare, data);
+      compare = List.copyOf(compare);
+      objective = Objective.COMPARISON;
+    }
+    boolean counts = objective == Objective.STATISTICS || compare != null;
+    if (objective == Objective.STATISTICS) {
       Checks.required(
           "data.columns", data == null ? null : data.columns(), "objective: statistics");
+    } else {
+      Checks.absent(
+          "data.columns",
+          data == null || data.columns() == null ? null : "stated",
+          "objective: statistics");
+    }
+    if (counts) { // one evaluation, of a model that nobody reads
       Checks.absent("rounds", rounds == null || rounds == 0 ? null : rounds, "jobs that train");
       Checks.absent(
           "model",
@@ -181,14 +204,10 @@ public record JobSpec(
       Checks.absent(
           "privacy",
           privacy == null ? null : "stated",
-          "jobs that train: statistics have neither noise nor secure aggregation");
+          "jobs that train: %s neither noise nor secure aggregation"
+              .formatted(compare == null ? "statistics have" : "a comparison has"));
       rounds = 0;
       model = Statistics.NO_MODEL;
-    } else {
-      Checks.absent(
-          "data.columns",
-          data == null || data.columns() == null ? null : "stated",
-          "objective: statistics");
     }
     Checks.required("rounds", rounds);
     Checks.range("rounds", rounds, 0, MAX_ROUNDS);
@@ -203,6 +222,7 @@ public record JobSpec(
     }
     boolean scoresAll = data.heldOutShare() == 1;
     if (data.features() == null
+        && compare == null
         && (config instanceof ExternalConfig ? scoresAll : !scoresAll || rounds > 0)) {
       Checks.range("data.held-out-share", data.heldOutShare(), 0.01, DataRules.MAX_HELD_OUT_SHARE);
     }
@@ -230,6 +250,13 @@ public record JobSpec(
       Checks.range("stop-after", stopAfter, 1, MAX_ROUNDS);
     }
     Checks.required("local", local);
+    compareAfter = Boolean.TRUE.equals(compareAfter) ? compareAfter : null;
+    if (!ComparisonJob.mayFollow(objective, rounds, model, privacy)) {
+      Checks.absent(
+          ComparisonJob.AFTER,
+          compareAfter,
+          "jobs that fine-tune a language model without differential privacy or model.personal");
+    }
     if (local.classWeights() != null) {
       requireClasses(local.classWeights(), objective, data, privacy);
     }
@@ -521,6 +548,24 @@ public record JobSpec(
     return objective == Objective.STATISTICS;
   }
 
+  /** Whether its result is what the sites report once: statistics, or a comparison's counts. */
+  public boolean hasNoModel() {
+    return asksStatistics() || compare != null;
+  }
+
+  /** Returns the files that a site needs before its first task: bases, and compared weights. */
+  public List<BaseModel> files() {
+    Map<String, BaseModel> byDigest = new LinkedHashMap<>();
+    Stream.concat(
+            Stream.ofNullable(model.base()),
+            Stream.ofNullable(compare)
+                .flatMap(List::stream)
+                .flatMap(each ->
+                    Stream.concat(Stream.ofNullable(each.model().base()), each.weights().stream())))
+        .forEach(file -> byDigest.putIfAbsent(file.digest(), file));
+    return List.copyOf(byDigest.values());
+  }
+
   /** Returns a builder, whose callers need no change when this record gets another component. */
   public static Builder builder() {
     return new Builder();
@@ -555,6 +600,8 @@ public record JobSpec(
     private String study;
     private List<String> validationSites;
     private ScheduleRules schedule;
+    private List<ModelToCompare> compare;
+    private Boolean compareAfter;
 
     private Builder() {}
 
@@ -678,6 +725,16 @@ public record JobSpec(
       return this;
     }
 
+    public Builder compare(List<ModelToCompare> compare) {
+      this.compare = compare;
+      return this;
+    }
+
+    public Builder compareAfter(Boolean compareAfter) {
+      this.compareAfter = compareAfter;
+      return this;
+    }
+
     /** Makes the record, with the checks of its constructor. */
     public JobSpec build() {
       return new JobSpec(
@@ -704,7 +761,9 @@ public record JobSpec(
           reference,
           study,
           validationSites,
-          schedule);
+          schedule,
+          compare,
+          compareAfter);
     }
   }
 }

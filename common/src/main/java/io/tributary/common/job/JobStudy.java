@@ -3,8 +3,8 @@ package io.tributary.common.job;
 import io.tributary.common.config.Kinds;
 
 /**
- * Separates a job from its study and its validation sites. Only the coordinator acts on these. So
- * sites get the job without them, and they are no part of the job's digest.
+ * Separates a job from its study, and from the jobs that follow it. Only the coordinator acts on
+ * these. So sites get the job without them, and they are no part of the job's digest.
  */
 public final class JobStudy {
   /** A site cuts off the rest of that text. */
@@ -15,6 +15,7 @@ public final class JobStudy {
   /** Returns the job as its sites know it. */
   public static JobSpec without(JobSpec job) {
     JobSpec known = job.study() == null ? job : Kinds.with(job, "study", null);
+    known = job.compareAfter() == null ? known : Kinds.with(known, ComparisonJob.AFTER, null);
     return job.validationSites() == null ? known : Kinds.with(known, ValidationJob.KEY, null);
   }
 

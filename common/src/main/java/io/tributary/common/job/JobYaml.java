@@ -19,14 +19,18 @@ public final class JobYaml {
           "round",
           "seed");
 
+  private static final List<String> KEYS_OF_COMPARISONS =
+      List.of(
+          "name", "study", "purpose", "reference", "dataset", "sites", "compare", "data", "round");
+
   private JobYaml() {}
 
-  /** Returns all keys, but for an analysis's keys of training, which are fixed placeholders. */
+  /** Returns all keys, but for the keys of training in a job that trains nothing. */
   public static String forReading(JobSpec job) {
     return ConfigReader.toYaml(
-        job.method().isAnalysis()
+        job.method().isAnalysis() || job.compare() != null
             ? ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job")
-                .retain(KEYS_OF_ANALYSES)
+                .retain(job.compare() == null ? KEYS_OF_ANALYSES : KEYS_OF_COMPARISONS)
             : job);
   }
 }

@@ -26,7 +26,10 @@ public enum Objective {
   /** Tell all the classes that a text belongs to. */
   MULTI_LABEL,
   /** Sites add up what an exact analysis of their tables needs. */
-  ANALYSIS;
+  ANALYSIS,
+
+  /** Nothing is learned: sites score several models on the same records. */
+  COMPARISON;
 
   /** The one objective that a model's stack and head can learn. */
   public static Objective of(ModelConfig any) {

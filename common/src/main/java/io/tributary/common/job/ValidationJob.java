@@ -61,7 +61,15 @@ public final class ValidationJob {
     Map<String, Object> keys = Kinds.parameters(job);
     keys.keySet()
         .removeAll(
-            List.of(KEY, "aggregation", "server", "algorithm", "keep", "stop-after", "evaluate"));
+            List.of(
+                KEY,
+                "aggregation",
+                "server",
+                "algorithm",
+                "keep",
+                "stop-after",
+                "evaluate",
+                ComparisonJob.AFTER));
     keys.put("name", name(job));
     keys.put("rounds", 0);
     keys.put("sites", sites(job));

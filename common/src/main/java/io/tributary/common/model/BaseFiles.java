@@ -173,14 +173,18 @@ public final class BaseFiles {
    * a copy.
    */
   public static void place(Path file, Path directory) throws IOException {
-    Path target = directory.resolve(file.getFileName().toString());
+    placeAs(file, directory.resolve(file.getFileName().toString()));
+  }
+
+  /** The same under another name. */
+  public static void placeAs(Path file, Path target) throws IOException {
     if (file.toAbsolutePath().normalize().equals(target.toAbsolutePath().normalize())) {
       return;
     }
     Files.deleteIfExists(target);
     try {
       Files.createLink(target, file.toRealPath());
-      DurableFiles.syncDirectory(directory);
+      DurableFiles.syncDirectory(target.toAbsolutePath().getParent());
     } catch (UnsupportedOperationException | FileSystemException | ProviderMismatchException e) {
       DurableFiles.write(target, out -> Files.copy(file, out));
     }

@@ -36,6 +36,9 @@ public final class ModelDirectory {
   /** Name of the description; it is the head: the weights it names are the model. */
   public static final String DESCRIPTION_FILE = "model.json";
 
+  /** The job that trained the model, where that lies outside its coordinator's home. */
+  public static final String JOB_FILE = "job.json";
+
   /** Name of the tokenizer of a model that reads no plain bytes. */
   public static final String TOKENIZER_FILE = "tokenizer.json";
 

@@ -71,7 +71,9 @@ public enum Disclosure {
   MAIN_SCORE(
       "A site that requires secure aggregation tells only its loss and one main score, over at least 10 records. With privacy.least-cell, its other scores leave in one masked sum."),
   ROLL_CALL(
-      "For a table with privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether it requires anything, and whether it withholds scores, leaves in a masked sum.");
+      "For a table with privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether it requires anything, and whether it withholds scores, leaves in a masked sum."),
+  COMPARISON(
+      "A comparison sends, for each model, the sums behind its scores and their intervals, such as how many records it and the first model both get right. Each is over at least policy.least-cell records, without noise or secure aggregation. It also sends how many of them a model may have been trained on.");
 
   private final String text;
 

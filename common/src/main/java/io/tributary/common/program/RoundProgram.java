@@ -23,6 +23,7 @@ public sealed interface RoundProgram
         NoisyHeadProgram,
         PooledTableProgram,
         AnalysisProgram,
+        ComparisonProgram,
         CountingProgram {
   static RoundProgram of(JobSpec job) {
     return CountingProgram.runs(job) ? new CountingProgram(ofMethod(job)) : ofMethod(job);
@@ -31,7 +32,8 @@ public sealed interface RoundProgram
   private static RoundProgram ofMethod(JobSpec job) {
     return switch (job.method()) {
       case ANALYSIS -> new AnalysisProgram(job, true);
-      case LOCAL_STEPS, BALANCED_ROUNDS -> new TrainingProgram(job);
+      case LOCAL_STEPS, BALANCED_ROUNDS ->
+          job.compare() == null ? new TrainingProgram(job) : new ComparisonProgram(job);
       case JOINT_STEPS -> new JointStepProgram(job);
       case SOLVED_HEAD -> new SolvingProgram(job);
       case NOISY_HEAD -> new NoisyHeadProgram(job);
@@ -45,6 +47,8 @@ public sealed interface RoundProgram
     VALIDATION,
     /** Counts and sums of its table. The offered model is a placeholder. */
     STATISTICS,
+    /** The counts of several models. The offered model is a placeholder here too. */
+    COMPARISON,
     /** Only that it takes part. It is asked once, in round 0. */
     ROLL_CALL
   }

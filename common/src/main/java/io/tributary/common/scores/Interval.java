@@ -16,6 +16,15 @@ public record Interval(double lower, double upper) {
     return new Interval(share == 0 ? 0 : rounded.lower, share == 1 ? 1 : rounded.upper);
   }
 
+  /**
+   * Wilson's interval for as many independent answers as would give this variance (Kish's effective
+   * sample size). That is at least the number of records, and at most that of their answers.
+   */
+  public static Interval ofClusters(double share, double variance, double records, double answers) {
+    double effective = variance == 0 ? records : share * (1 - share) / variance;
+    return wilson(share, Math.clamp(effective, records, Math.max(records, answers)));
+  }
+
   /** The normal interval. */
   static Interval normal(double centre, double standardError) {
     return new Interval(centre - Z * standardError, centre + Z * standardError);

@@ -8,6 +8,7 @@ import io.tributary.common.algorithm.LocalTraining;
 import io.tributary.common.algorithm.Momentum;
 import io.tributary.common.algorithm.ServerRules;
 import io.tributary.common.algorithm.SiteSteps;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.PrivacyRules;
@@ -469,6 +470,11 @@ public final class FineTuningDefaults {
         && !stated.states("model.tuning.tokens")
         && !stated.startsFromWeights()) {
       job.fill("model.tuning.tokens", frozen, "default: the base never learned these tokens");
+    }
+    if (stated.startsFromWeights()
+        && ComparisonJob.mayFollow(
+            whole.objective(), whole.rounds(), whole.model(), whole.privacy())) {
+      job.fill(ComparisonJob.AFTER, true, "default for a language model that is continued");
     }
     if (job.has("aggregation")) {
       return;

@@ -8,6 +8,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.config.YamlTree;
 import io.tributary.common.head.ClassMatch;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
@@ -110,6 +111,7 @@ public record StatedJob(
       throw UserErrorException.inFile(source, String.valueOf(e.getMessage()), e);
     }
     ObjectNode job = keys.deepCopy();
+    ComparisonJob.fillIn(job, sites);
     if (!isCopy()) {
       JobKeys.keepStatedWeight(job);
     }
@@ -175,7 +177,9 @@ public record StatedJob(
   public Set<String> openKeys() {
     return Stream.of(Submission.COHORT, Submission.QUORUM)
         .filter(key ->
-            (states("model.from") || TableDefaults.takesAllSites(keys))
+            (states("model.from")
+                    || TableDefaults.takesAllSites(keys)
+                    || (states(ComparisonJob.KEY) && key.equals(Submission.COHORT)))
                 && !states(Submission.COHORT)
                 && !states(key.equals(Submission.COHORT) ? "sites" : key))
         .collect(Collectors.toSet());

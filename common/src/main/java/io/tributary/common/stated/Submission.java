@@ -57,13 +57,13 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
     if (!Set.of(COHORT, QUORUM).containsAll(openKeys)
         || (!hasDefaults(job) && !openKeys.isEmpty())) {
       throw UserErrorException.usage(
-          "open-keys may name only round.cohort and round.quorum, in a job with a base model or a table: leave it out");
+          "open-keys may name only round.cohort and round.quorum, in a job with a base model, a table or compare: leave it out");
     }
   }
 
   /** Whether a job of this kind may have defaults that depend on its sites. */
   public static boolean hasDefaults(JobSpec job) {
-    return job.model().base() != null || job.data().features() != null;
+    return job.model().base() != null || job.data().features() != null || job.compare() != null;
   }
 
   /** For a job that leaves nothing open. */

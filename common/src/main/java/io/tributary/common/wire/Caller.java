@@ -46,6 +46,9 @@ public record Caller(
   /** The site runs a base model's chat template. */
   public static final String CHAT_TEMPLATES = "chat-templates/1";
 
+  /** The site can compare models. */
+  public static final String COMPARISONS = "comparisons/1";
+
   /** What {@link #FLOOR} implies. The protocol's first version has a site announce each. */
   private static final String IMPLIED =
       """
@@ -67,7 +70,8 @@ public record Caller(
                   STUDIES,
                   SOLVED_HEADS,
                   POOLED_JOBS,
-                  CHAT_TEMPLATES),
+                  CHAT_TEMPLATES,
+                  COMPARISONS),
               Stream.of(IMPLIED.split("\\s+")))
           .toList();
 

@@ -255,12 +255,13 @@ public final class ClientMessages {
         .build();
   }
 
-  /** Asks for chunks of a task's base model; with null, for their manifest. */
-  public static Envelope baseRequest(TaskId task, ChunkSet lacking) {
+  /** Asks for chunks of one of a job's files; with null, for their manifest. */
+  public static Envelope baseRequest(TaskId task, String digest, ChunkSet lacking) {
     return Envelope.newBuilder()
         .setBaseRequest(
             BaseRequest.newBuilder()
                 .setKey(task.toProto())
+                .setDigest(digest)
                 .setLackingChunks(
                     lacking == null ? ByteString.EMPTY : ByteString.copyFrom(lacking.toBytes())))
         .build();

@@ -6,6 +6,7 @@ import io.tributary.common.history.Histories;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.TrainingJob;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.BaseModel;
 import io.tributary.common.stated.CachedStarts;
@@ -47,11 +48,15 @@ final class StudyModels {
   }
 
   void requireOwnStart(JobSpec job) {
+    if (job.compare() != null) {
+      ComparisonJob.readings(job).forEach(this::requireOwnStart);
+    }
     BaseModel base = job.model().base();
-    if (base != null && isForeign(base)) {
+    if (base != null && (isForeign(base) || isComparedForOthers(base.digest()))) {
       throw foreign("the base model");
     }
-    if (job.model().initialWeights() != null && hasForeignWeights(job)) {
+    String weights = job.model().initialWeights();
+    if (weights != null && (hasForeignWeights(job) || isComparedForOthers(weights))) {
       throw foreign("model.initial-weights");
     }
   }
@@ -81,23 +86,38 @@ final class StudyModels {
     return own.stream().noneMatch(hasBase(digest)) && isTrainedForOthers(history, hasBase(digest));
   }
 
+  /** The weights of a comparison lie among the bases, so a job could name them as its base. */
+  private boolean isComparedForOthers(String digest) {
+    Predicate<JobRow> comparesIt =
+        job ->
+            job.spec().compare() != null
+                && job.spec().compare().stream()
+                    .anyMatch(model -> digest.equals(model.model().initialWeights()));
+    return others.stream().anyMatch(comparesIt)
+        && own.stream().noneMatch(comparesIt.or(startsFrom(digest)).or(published(digest)));
+  }
+
+  private static Predicate<JobRow> startsFrom(String digest) {
+    return job -> digest.equals(job.spec().model().initialWeights());
+  }
+
+  private Predicate<JobRow> published(String digest) {
+    return job ->
+        ledger.models(job.runId()).stream().anyMatch(model -> model.digest().equals(digest));
+  }
+
   private Optional<ModelHistory> historyOfBase(String digest) {
     return new StoredHistories(home).ofBase(digest);
   }
 
   private static Predicate<JobRow> hasBase(String digest) {
-    return job -> {
-      BaseModel base = job.spec().model().base();
-      return base != null && base.digest().equals(digest);
-    };
+    return job -> job.spec().files().stream().anyMatch(file -> file.digest().equals(digest));
   }
 
   private boolean hasForeignWeights(JobSpec job) {
     String digest = job.model().initialWeights();
-    Predicate<JobRow> startsFromIt = other -> digest.equals(other.spec().model().initialWeights());
-    Predicate<JobRow> publishedIt =
-        other ->
-            ledger.models(other.runId()).stream().anyMatch(model -> model.digest().equals(digest));
+    Predicate<JobRow> startsFromIt = startsFrom(digest);
+    Predicate<JobRow> publishedIt = published(digest);
     return own.stream().noneMatch(startsFromIt.or(publishedIt))
         && (others.stream().anyMatch(startsFromIt.negate().and(publishedIt))
             || isTrainedForOthers(

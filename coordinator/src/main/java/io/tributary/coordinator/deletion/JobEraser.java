@@ -147,7 +147,8 @@ public final class JobEraser {
     Map<Path, String> shared =
         new TreeMap<>(ImportedModels.of(home).madeFor(plans.asSubmitted(job)));
     for (String digest : plans.baseDigests(job)) {
-      Path base = new HomeBases(home).file(Kinds.with(job.spec().model().base(), "digest", digest));
+      Path base =
+          new HomeBases(home).file(Kinds.with(job.spec().files().getFirst(), "digest", digest));
       if (Files.exists(base)) {
         shared.put(base, digest);
       }
@@ -179,7 +180,7 @@ public final class JobEraser {
   /** The digests of a job's base model and initial weights, where it has them. */
   public static List<String> startingPoints(JobSpec job) {
     return Stream.concat(
-            Stream.ofNullable(job.model().base()).map(BaseModel::digest),
+            job.files().stream().map(BaseModel::digest),
             Stream.ofNullable(job.model().initialWeights()))
         .toList();
   }

@@ -173,7 +173,7 @@ final class Divergence {
    * @param kept what the job's {@code keep} chooses
    */
   Optional<RoundRecord.Conclusion> conclude(RoundRecord last, RoundRecord kept) {
-    if (initial == null || good == null || job.method().isAnalysis() || job.asksStatistics()) {
+    if (initial == null || good == null || job.method().isAnalysis() || job.hasNoModel()) {
       return Optional.empty();
     }
     Optional<LossChange> ofLast = change(initial, last);

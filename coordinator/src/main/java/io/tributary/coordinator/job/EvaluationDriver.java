@@ -1,11 +1,14 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.config.Checks;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.measures.Measure;
 import io.tributary.common.program.Trait;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.ProtocolException;
@@ -153,7 +156,8 @@ final class EvaluationDriver extends Phase {
                   ? privacy(report.getPrivacy())
                   : null,
               rightAnswers(report),
-              report.hasMainScore() ? mainScore(report.getMainScore()) : null);
+              report.hasMainScore() ? mainScore(report.getMainScore()) : null,
+              comparison(report));
       loss.answers().requirePossible(context.spec(), loss.exampleCount());
       classes.reported(site, report);
       total.ifPresent(sum -> sum.reported(site, report.getMaskedScores()));
@@ -191,6 +195,21 @@ final class EvaluationDriver extends Phase {
     Checks.range(
         "main_score", score.getValue(), 0, measure == Measure.RMSE ? HeldOutLoss.MAX_LOSS : 1);
     return Map.of(measure.key(), score.getValue());
+  }
+
+  private ComparisonCounts comparison(EvaluationReport report) {
+    if (context.spec().compare() == null) {
+      return null;
+    }
+    try {
+      ComparisonCounts counts =
+          ConfigReader.readJson(
+              report.getComparisonJson().toByteArray(), ComparisonCounts.class, "comparison_json");
+      counts.requirePossible(context.spec().compare().size());
+      return counts;
+    } catch (UserErrorException e) {
+      throw new IllegalArgumentException("comparison_json cannot be read", e);
+    }
   }
 
   private static AnswerSums answers(EvaluationReport report) {

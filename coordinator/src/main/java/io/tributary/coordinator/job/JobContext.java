@@ -57,7 +57,8 @@ record JobContext(
   boolean isFlexible(Timeout timeout, Long storedMillis) {
     return gateway.waitsForSites()
         && !statedTimes.contains(timeout.key())
-        && timeout.isDefault(storedMillis, spec().model().base() != null);
+        && timeout.isDefault(
+            storedMillis, spec().model().base() != null || spec().compare() != null);
   }
 
   /** Returns the wanted overtime, unless the deadline is firm or nothing else ends a hung task. */
@@ -75,7 +76,7 @@ record JobContext(
    */
   long extraGraceMillis() {
     RoundRules rules = spec().round();
-    return spec().model().base() != null
+    return !spec().files().isEmpty()
             && isFlexible(Timeout.DEADLINE, rules.deadlineMillis())
             && rules.rejoinGraceMillis().equals(DEFAULTS.rejoinGraceMillis())
         ? Math.max(

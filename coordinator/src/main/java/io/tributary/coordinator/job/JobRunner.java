@@ -576,9 +576,14 @@ public final class JobRunner {
       ending.end(
           JobState.FAILED,
           kept.heldOut().sites().stream()
-              .filter(site -> site.reason() != null && context.spec().asksStatistics())
+              .filter(site -> site.reason() != null && context.spec().hasNoModel())
               .findFirst()
-              .map(site -> "too few sites gave statistics; " + site.site() + ": " + site.reason())
+              .map(site ->
+                  "too few sites gave %s; %s: %s"
+                      .formatted(
+                          context.spec().asksStatistics() ? "statistics" : "scores",
+                          site.site(),
+                          site.reason()))
               .orElse(kept.heldOut().whyNoLoss()));
     } else if (kept.round() == last && kept.modelDigest().equals(newest.digest())) {
       if (fails) {

@@ -453,7 +453,8 @@ final class RoundHistory {
               exampleCount,
               scores,
               right,
-              main));
+              main,
+              state instanceof SiteState.Reported reported ? reported.loss().comparison() : null));
     }
     HeldOutLoss.Sum loss = HeldOutLoss.union(reports);
     if (partial) {

@@ -10,6 +10,7 @@ import io.tributary.common.measures.Measure;
 import io.tributary.common.measures.Measured;
 import io.tributary.common.measures.Scored;
 import io.tributary.common.program.SummedScores;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.scores.Interval;
 import io.tributary.common.scores.RightAnswers;
 import java.util.HashMap;
@@ -328,7 +329,8 @@ public record RoundRecord(
       @JsonAlias("byteCount") Long exampleCount,
       Scores scores,
       RightAnswers rightAnswers,
-      Map<String, Double> mainScore) {
+      Map<String, Double> mainScore,
+      ComparisonCounts comparison) {
     /** A report that keeps nothing back. */
     public SiteLoss(
         String site,
@@ -338,7 +340,7 @@ public record RoundRecord(
         Long exampleCount,
         Scores scores,
         RightAnswers rightAnswers) {
-      this(site, state, reason, loss, exampleCount, scores, rightAnswers, null);
+      this(site, state, reason, loss, exampleCount, scores, rightAnswers, null, null);
     }
 
     /** Returns the score that it gave in place of all others, if any. */

@@ -1,6 +1,7 @@
 package io.tributary.coordinator.job;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.BaseModel;
 import io.tributary.common.time.Durations;
 import io.tributary.common.time.Timeout;
 import io.tributary.common.tls.SiteName;
@@ -22,7 +23,7 @@ final class SlowSites {
   /** Names the sites that still work on this model, each with an estimate of its remaining time. */
   static Listing awaited(JobContext context, ModelReference model, SiteTasks tasks) {
     JobSpec job = context.spec();
-    long baseBytes = job.model().base() == null ? 0 : job.model().base().bytes();
+    long baseBytes = job.files().stream().mapToLong(BaseModel::bytes).sum();
     long modelBytes = model.manifest().totalBytes();
     Map<String, String> sites = new TreeMap<>();
     tasks.forEach((site, task) -> {

@@ -205,8 +205,9 @@ final class JobTable {
   }
 
   /**
-   * The bytes that sites get, with the study and the validation sites as first keys. A release that
-   * does not know them thus refuses the job as one of a newer version, instead of losing them.
+   * The bytes that sites get, with the keys that only the coordinator acts on before them. A
+   * release that does not know these thus refuses the job as one of a newer version, instead of
+   * losing them.
    */
   private static ByteString storedJson(JobRow job) {
     return opening(job.spec()).equals(OPENING)
@@ -219,6 +220,7 @@ final class JobTable {
     return ByteString.copyFromUtf8(
         "{"
             + (job.study() == null ? "" : "\"study\":\"" + job.study() + "\",")
+            + (job.compareAfter() == null ? "" : "\"compare-after\":true,")
             + (job.validationSites() == null
                 ? ""
                 : "\"validation-sites\":[\""

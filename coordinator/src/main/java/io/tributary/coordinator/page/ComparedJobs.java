@@ -66,7 +66,7 @@ public final class ComparedJobs {
       if (row.spec().method().isAnalysis()) {
         byMetric =
             JobScore.trees(row.spec(), view).map(ComparedJobs::learningCurve).orElse(Map.of());
-      } else if (!row.spec().asksStatistics()) {
+      } else if (!row.spec().hasNoModel()) {
         List<RoundRecord> more = JobViews.records(ledger, row, plotted);
         more.forEach(
             record -> curves.values().forEach(curve -> curve.add(new Round(row.spec(), record))));

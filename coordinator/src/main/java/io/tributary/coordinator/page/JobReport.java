@@ -22,11 +22,13 @@ import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.ledger.JobState;
 import io.tributary.coordinator.ledger.Ledger;
 import io.tributary.coordinator.ledger.ModelRow;
+import io.tributary.coordinator.results.ComparisonResult;
 import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.results.Round;
 import io.tributary.coordinator.results.RunResult;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.DeletedJobs;
+import io.tributary.coordinator.views.Comparisons;
 import io.tributary.coordinator.views.JobHistories;
 import io.tributary.coordinator.views.JobResults;
 import io.tributary.coordinator.views.JobViews;
@@ -143,13 +145,14 @@ public final class JobReport {
     Section log = verifiedLog();
     ResultTab tab = new ResultTab(result);
     Map<String, Cell> facts =
-        job.asksStatistics() ? facts("run", row.runId()) : figures.results(view, result);
+        job.hasNoModel() ? facts("run", row.runId()) : figures.results(view, result);
     facts.putAll(figures.study(view));
     List<Section> sections =
         new ArrayList<>(List.of(new Sheet.Head(job.name(), state(figures), List.of(), facts)));
     JobWaits.absent(view).ifPresent(sections::add);
-    if (job.asksStatistics()) { // it has no loss and no model to tell of
+    if (job.hasNoModel()) { // it has no loss and no model to tell of
       sections.addAll(tab.answer());
+      comparison().ifPresent(found -> sections.addAll(found.sections()));
       return new Sheet(sections);
     }
     JobViews views = new JobViews(ledger, home, JobRow::shownState);
@@ -159,6 +162,7 @@ public final class JobReport {
     sections.add(ResultTab.RESULT);
     sections.addAll(tab.answer());
     sections.addAll(results);
+    comparison().ifPresent(found -> sections.addAll(found.sections()));
     sections.addAll(JobFigures.notes(views.notesWithCheckpoint(row, () -> history)));
     sections.addAll(tab.details());
     sections.addAll(
@@ -170,6 +174,10 @@ public final class JobReport {
     sections.addAll(JobFigures.contributors(job, views.contributors(row, history)));
     sections.addAll(lastTabs(figures, log, origin(result.kept().map(Round::record), about)));
     return new Sheet(sections);
+  }
+
+  private Optional<ComparisonResult> comparison() {
+    return new Comparisons(ledger, home).of(row, view, history);
   }
 
   private List<Section> lastTabs(JobFigures figures, Section log, Section origin) {

@@ -97,7 +97,10 @@ public final class LiveSheet {
   public Sheet live(
       JobView view, JobStatus status, List<JobView> all, SortedMap<String, Sites.LastWord> words) {
     return live(
-        new JobDetails(view, status, List.of(), List.of(), null, List.of()), all, words, List.of());
+        new JobDetails(view, status, List.of(), List.of(), null, List.of(), null),
+        all,
+        words,
+        List.of());
   }
 
   /** The same with the job's notes and contributors, and the facts of its model. */
@@ -133,6 +136,8 @@ public final class LiveSheet {
     sections.addAll(conclusion(view));
     new JobCharts(result).columnTable().ifPresent(sections::add);
     sections.addAll(answer);
+    Optional.ofNullable(details.modelComparison())
+        .ifPresent(found -> sections.addAll(found.sections()));
     sections.addAll(JobFigures.notes(JobViews.notesIn(details)));
     sections.addAll(belowAnswer);
     sections.addAll(ValidationSections.of(figures, job, view, details.externalValidation()));

@@ -17,6 +17,8 @@ import java.util.List;
  *     until that is submitted
  * @param noteKinds for each of the notes, {@code plan}, {@code result} or {@code warning}; absent
  *     if there are none
+ * @param modelComparison the result of a job with {@code compare}, or of the one that has followed
+ *     a job with {@code compare-after}; absent until there is one
  */
 public record JobDetails(
     JobView job,
@@ -24,7 +26,8 @@ public record JobDetails(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Contributor> contributors,
     @JsonInclude(JsonInclude.Include.NON_NULL) JobDetails externalValidation,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> noteKinds) {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> noteKinds,
+    @JsonInclude(JsonInclude.Include.NON_NULL) ComparisonResult modelComparison) {
   /**
    * One site's part in a job.
    *

@@ -102,11 +102,11 @@ public record Round(JobSpec job, RoundRecord record, @Nullable Double seconds) {
   }
 
   /**
-   * Withholds a loss that would read as a perfect model. Statistics and analyses record a 0 in
-   * place of a loss, and a site reports 0 if noise takes its loss below that.
+   * Withholds a loss that would read as a perfect model. Statistics, comparisons and analyses
+   * record a 0 in place of a loss, and a site reports 0 if noise takes its loss below that.
    */
   static @Nullable Double shown(JobSpec job, @Nullable Double loss) {
-    boolean hasNone = job.asksStatistics() || job.method().isAnalysis();
+    boolean hasNone = job.hasNoModel() || job.method().isAnalysis();
     return loss == null || hasNone || (Measure.isNoisy(job) && loss == 0) ? null : loss;
   }
 

@@ -103,7 +103,7 @@ public record RunResult(JobSpec job, List<Round> rounds, Optional<Round> kept) {
 
   /** Whether the job has a model that rounds score. */
   public boolean hasScores() {
-    return !job.method().isAnalysis() && !job.asksStatistics();
+    return !job.method().isAnalysis() && !job.hasNoModel();
   }
 
   /** Returns the score by which the model is judged. */

@@ -6,6 +6,7 @@ import io.tributary.common.config.Checks;
 import io.tributary.common.job.AnswerSums;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Statistics;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.scores.RightAnswers;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import java.util.Map;
  * @param privacy of a private job, if the site has sent it; else null
  * @param rightAnswers of conversations, if the site has said; else null
  * @param mainScore by its key, or empty, if the site keeps its answers to itself; else null
+ * @param comparison of a job that compares models; else null
  */
 public record HeldOutLoss(
     double lossTotal,
@@ -30,7 +32,8 @@ public record HeldOutLoss(
     Statistics statistics,
     Privacy privacy,
     RightAnswers rightAnswers,
-    Map<String, Double> mainScore) {
+    Map<String, Double> mainScore,
+    ComparisonCounts comparison) {
   /** What the protocol's {@code PrivateReport} says. */
   public record Privacy(
       boolean persons,
@@ -74,7 +77,7 @@ public record HeldOutLoss(
 
   /** A loss alone. */
   public HeldOutLoss(double lossTotal, long exampleCount) {
-    this(lossTotal, exampleCount, AnswerSums.NONE, null, null, null, null);
+    this(lossTotal, exampleCount, AnswerSums.NONE, null, null, null, null, null);
   }
 
   /** A site's loss counts up to so many times the median site's. */

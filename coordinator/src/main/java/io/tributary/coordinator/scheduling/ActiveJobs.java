@@ -151,13 +151,17 @@ final class ActiveJobs implements ActiveJob.Scheduler {
     settle();
   }
 
-  /** Only the site that owes a task gets that task's base model. */
+  /** Only the site that owes a task gets a file of that task's job. */
   void baseAsked(SiteName site, BaseRequest request) {
     TaskId task = TaskId.fromProto(request.getKey());
     taskOf(site)
         .filter(task::equals)
         .flatMap(owed -> find(owed.runId()))
-        .map(job -> job.row().spec().model().base())
+        .flatMap(job ->
+            job.row().spec().files().stream()
+                .filter(file ->
+                    request.getDigest().isEmpty() || file.digest().equals(request.getDigest()))
+                .findFirst())
         .ifPresent(base -> bases.asked(site, task, base, request.getLackingChunks()));
   }
 

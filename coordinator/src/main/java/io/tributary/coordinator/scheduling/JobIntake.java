@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.tributary.common.algorithm.Custom;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.SiteValues;
 import io.tributary.common.job.ValidationJob;
@@ -24,6 +25,7 @@ import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.store.CoordinatorHome;
 import io.tributary.coordinator.store.ImportedModels;
 import io.tributary.coordinator.store.StoredPlans;
+import io.tributary.coordinator.views.Comparisons;
 import io.tributary.coordinator.views.ExternalValidation;
 import io.tributary.coordinator.views.JobHistories;
 import io.tributary.coordinator.views.JobViews;
@@ -67,6 +69,11 @@ record JobIntake(
       throw nameTaken(job);
     } else if (job.validationSites() != null) {
       requireFreeName(ValidationJob.planned(job));
+    }
+    if (job.compareAfter() != null && ledger.jobNamed(ComparisonJob.nameAfter(job)).isPresent()) {
+      throw refused(
+          "this home already has a job %s, which is the name of this job's comparison: give the new one another name"
+              .formatted(ComparisonJob.nameAfter(job)));
     }
   }
 
@@ -173,6 +180,20 @@ record JobIntake(
                   + " configuration")
               .formatted(row.name(), described.apply(row)));
     }
+  }
+
+  /** Returns the comparison that a completed job still lacks. A simulation runs that by itself. */
+  Optional<Submission> comparisonAfter(JobRow row, JobViews views) {
+    if (row.spec().compareAfter() == null
+        || row.state() != JobState.COMPLETED
+        || !membership.isDeployed()
+        || ledger.jobNamed(ComparisonJob.nameAfter(row.spec())).isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(views.of(row))
+        .filter(trained -> trained.modelDirectory() != null)
+        .map(trained -> new Comparisons(ledger, home).after(row, trained, _ -> Optional.empty()))
+        .map(keys -> Submission.of(keys, keys.resolve(row.spec().round()::cohort).job()));
   }
 
   /** Returns the validation that a completed job still lacks. A simulation runs that by itself. */

@@ -301,6 +301,13 @@ public final class ServedJobs implements Jobs {
     } catch (UserErrorException e) {
       LOG.warn("job={} is not validated: {}", row.name(), e.getMessage());
     }
+    try {
+      intake
+          .comparisonAfter(row, views)
+          .ifPresent(job -> add(job, ledger.submitter(row.runId()).orElse("")));
+    } catch (UserErrorException e) {
+      LOG.warn("job={} is not compared with its first model: {}", row.name(), e.getMessage());
+    }
   }
 
   /** Starts what waits while slots are free. */

@@ -46,6 +46,10 @@ public record SiteVersion(List<String> capabilities) {
                   + Caller.CHAT_TEMPLATES
                   + ", or the job must state model.chat-format"),
           new Need(
+              Caller.COMPARISONS,
+              job -> job.compare() != null,
+              "its client compares no models: it must upgrade to " + Caller.COMPARISONS),
+          new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,
               "its client knows no named data sets: it must upgrade to studies/1"),

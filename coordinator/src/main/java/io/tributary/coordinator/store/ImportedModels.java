@@ -68,9 +68,7 @@ public final class ImportedModels {
    * @throws UserErrorException saying what does not, and what to do
    */
   public void require(JobSpec job) {
-    if (job.model().base() != null) {
-      new HomeBases(home).require(job.model().base());
-    }
+    job.files().forEach(new HomeBases(home)::require);
     requireInitialWeights(job, job.data().classes());
   }
 

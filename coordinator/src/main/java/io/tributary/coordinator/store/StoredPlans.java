@@ -105,7 +105,7 @@ public final class StoredPlans {
   public List<String> baseDigests(JobRow row) {
     JsonNode keys = withVariants(row);
     return Stream.concat(
-            Stream.ofNullable(row.spec().model().base()).map(BaseModel::digest),
+            row.spec().files().stream().map(BaseModel::digest),
             Stream.concat(Stream.of(keys), keys.path("fallbacks").valueStream())
                 .flatMap(job -> Stream.ofNullable(job.at("/model/base/digest").textValue())))
         .distinct()

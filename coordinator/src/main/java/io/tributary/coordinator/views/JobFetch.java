@@ -5,6 +5,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.JobStudy;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.store.DurableFiles;
@@ -57,7 +58,7 @@ public final class JobFetch {
     JobDetails details = current.get();
     JobView job = details.job();
 
-    if ((spec.asksStatistics() || spec.method().isAnalysis())
+    if ((spec.hasNoModel() || spec.method().isAnalysis())
         && JobViews.state(job) != ShownState.COMPLETED) {
       throw UserErrorException.refused(
           "job %s is %s, and only a completed one has a result: see `tributary job show %1$s`"
@@ -69,6 +70,8 @@ public final class JobFetch {
           if (spec.asksStatistics()) {
             RunResult.Answered found = statistics(spec, details);
             writeResult(unfinished, found.figures(), found.text());
+          } else if (spec.compare() != null) {
+            writeResult(unfinished, details.modelComparison(), details.modelComparison().text());
           } else if (spec.method().isAnalysis()) {
             JobResult result = analysis.get();
             writeResult(unfinished, result.analysis(), result.text());
@@ -76,6 +79,11 @@ public final class JobFetch {
           } else if (!copyModel(job, unfinished)) {
             throw UserErrorException.refused(
                 "only an operator may fetch a model: ask one (status 403)");
+          }
+          if (!spec.hasNoModel() && !spec.method().isAnalysis()) {
+            // By its job, `evaluate` and a comparison know what the model was trained on.
+            DurableFiles.write(
+                unfinished.resolve(ModelDirectory.JOB_FILE), JobStudy.without(spec).toJson());
           }
           if (ModelHistory.isKeptFor(spec)
               && Files.exists(unfinished.resolve(ModelDirectory.DESCRIPTION_FILE))) {

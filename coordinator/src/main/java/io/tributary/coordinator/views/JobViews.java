@@ -159,7 +159,8 @@ public final class JobViews {
         notes.stream().map(JobNote::text).toList(),
         contributors(row, status.history()),
         validation(row, view).orElse(null),
-        notes.stream().map(note -> KebabCase.of(note.kind())).toList());
+        notes.stream().map(note -> KebabCase.of(note.kind())).toList(),
+        new Comparisons(ledger, home).of(row, view, status.history()).orElse(null));
   }
 
   /** Returns a job's notes with their kinds. */

@@ -39,7 +39,7 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
     if (!job.state().isAtRest() || (job.round() == 0 && job.state() != ShownState.COMPLETED)) {
       return new Outputs(List.of(), null, null);
     }
-    if (job.models() == null || spec.asksStatistics()) {
+    if (job.models() == null || spec.hasNoModel()) {
       return new Outputs(REPORTS, null, null);
     }
     if (spec.method().isAnalysis()) {

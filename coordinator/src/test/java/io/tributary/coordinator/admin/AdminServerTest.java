@@ -321,7 +321,7 @@ class AdminServerTest {
     @Override
     public CompletableFuture<JobDetails> show(String name) {
       return CompletableFuture.completedFuture(
-          new JobDetails(VIEW, STATUS, List.of(), List.of(), null, List.of()));
+          new JobDetails(VIEW, STATUS, List.of(), List.of(), null, List.of(), null));
     }
 
     @Override

@@ -84,6 +84,13 @@ class AnswerSharesTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() ->
             new HeldOutLoss(
-                1, 9, AnswerSums.NONE, null, null, new RightAnswers(right, total, null), null));
+                1,
+                9,
+                AnswerSums.NONE,
+                null,
+                null,
+                new RightAnswers(right, total, null),
+                null,
+                null));
   }
 }

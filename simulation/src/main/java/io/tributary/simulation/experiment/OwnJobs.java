@@ -40,8 +40,7 @@ public final class OwnJobs {
   public static JobSpec read(Path job) {
     // The attacks read updates, and joint steps send none.
     JobSpec own = SmallSteps.of(JobFiles.read(job, () -> Trial.SITES));
-    Require.that(
-        !own.asksStatistics(), job + " asks for statistics: name a job that trains a model");
+    Require.that(!own.hasNoModel(), job + " trains nothing: name a job that trains a model");
     Require.that(
         !(own.modelConfig() instanceof ExternalConfig),
         "the attacks compute with the model, so it must be one of Tributary's: leave model.external out");

@@ -4,6 +4,7 @@ import io.tributary.client.scoring.ModelComparison;
 import io.tributary.common.analysis.report.AnalysisReport;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
+import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Scores;
 import io.tributary.common.measures.Measure;
 import io.tributary.common.measures.ScoreWords;
@@ -16,8 +17,10 @@ import io.tributary.common.store.Json;
 import io.tributary.common.tls.CertificateFiles;
 import io.tributary.common.tls.TlsMaterial;
 import io.tributary.coordinator.page.JobReport;
+import io.tributary.coordinator.results.ComparisonResult;
 import io.tributary.coordinator.results.JobDetails;
 import io.tributary.coordinator.store.HomeLedger;
+import io.tributary.coordinator.views.HomeJobs;
 import io.tributary.simulation.custom.CentralScores;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
@@ -89,8 +92,17 @@ public record RunOutcome(
     if (options.job().method().isAnalysis() || !warnings.isEmpty()) {
       json.put("warnings", warnings);
     }
+    modelComparison().ifPresent(found -> json.put(ComparisonResult.KEY, found));
     analysis().ifPresent(report -> json.put(AnalysisReport.KEY, report.result()));
     return json;
+  }
+
+  /** The result of a comparison, or of the one that has followed the job. */
+  public Optional<ComparisonResult> modelComparison() {
+    JobSpec job = options.job();
+    return Optional.of(options.out().resolve("coordinator"))
+        .filter(_ -> job.compare() != null || job.compareAfter() != null)
+        .map(home -> new HomeJobs(home).job(job.name()).modelComparison());
   }
 
   /** The history of its model, in which the sites are only counted. */

@@ -6,6 +6,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.head.ClassMatch;
 import io.tributary.common.history.ClassCoverage;
 import io.tributary.common.history.Histories;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobClasses;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.SiteValues;
@@ -31,10 +32,12 @@ import io.tributary.simulation.virtual.Liars;
 import io.tributary.simulation.virtual.OutDirectory;
 import io.tributary.simulation.virtual.OwnModels;
 import io.tributary.simulation.virtual.Partition;
+import io.tributary.simulation.virtual.SimulatedComparison;
 import io.tributary.simulation.virtual.SimulatedData;
 import io.tributary.simulation.virtual.SimulatedRecords;
 import io.tributary.simulation.virtual.SimulatedValidation;
 import io.tributary.simulation.virtual.Simulation;
+import io.tributary.simulation.virtual.SimulationListener;
 import io.tributary.simulation.virtual.SimulationOptions;
 import io.tributary.simulation.virtual.SimulationResult;
 import io.tributary.simulation.virtual.TableRows;
@@ -45,12 +48,14 @@ import io.tributary.training.TrainingEngine;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One job in one scenario. Use it for one call. */
@@ -59,6 +64,7 @@ public final class ScenarioRun {
   private final Path job;
   private final RunListener listener;
   private final ScenarioData data;
+  private @Nullable StatedJob keys;
   private final List<String> warnings = new ArrayList<>();
   private Optional<Submission> written = Optional.empty(); // once the job is resolved
 
@@ -79,7 +85,7 @@ public final class ScenarioRun {
     if (scenario.cluster().isEmpty()) {
       Workers.requireRoom(job, workers == null ? 1 : workers);
     }
-    JobSpec stated = JobFiles.read(job, data::siteCount);
+    JobSpec stated = keys().resolve(data::siteCount).job();
     Require.that(
         !stated.asksStatistics(),
         "statistics are asked of real sites: `tributary client explain` shows one site's answer");
@@ -87,7 +93,7 @@ public final class ScenarioRun {
         (stated.model().initialWeights() == null) == startOf(stated).isEmpty(),
         "a job with model.initial-weights needs --initial-weights DIR, and no other job takes it. The key's value is the digest that `tributary model show` prints as weights");
     requireOptionsFit(stated);
-    SimulatedRecords rows = data.read(stated);
+    SimulatedRecords rows = data.read(ComparisonJob.firstReading(stated));
     try (TrainerProcesses processes =
         scenario.trainer == null
             ? null
@@ -115,6 +121,13 @@ public final class ScenarioRun {
     return resolve(out, workers, null);
   }
 
+  private StatedJob keys() {
+    if (keys == null) {
+      keys = ComparisonFile.read(job, null);
+    }
+    return keys;
+  }
+
   private Optional<Path> startOf(JobSpec resolved) {
     return Optional.ofNullable(scenario.initialWeights)
         .or(() -> CachedStarts.find(resolved).map(ModelDirectory::path));
@@ -135,7 +148,11 @@ public final class ScenarioRun {
   }
 
   private void requireOptionsFit(JobSpec stated) {
-    ModelConfig model = stated.modelConfig();
+    Require.that(
+        stated.compare() == null
+            || (scenario.test == null && !scenario.compare && scenario.functions == null),
+        "a job with compare scores --data, and trains nothing: leave out --test, --compare and functions");
+    ModelConfig model = ComparisonJob.firstReading(stated).modelConfig();
     if (AnalysisState.isOne(model)) {
       Require.that(
           scenario.network == null && scenario.trainer == null,
@@ -183,7 +200,7 @@ public final class ScenarioRun {
       Path out, @Nullable Integer workers, @Nullable SimulatedData rows) throws IOException {
     int sites = data.sites();
     Partition partition = data.partition();
-    StatedJob keys = StatedJobs.read(job);
+    StatedJob keys = keys();
     Optional<Submission> begun =
         BegunJobs.like(keys, () -> AdminClient.orHome(out.resolve("coordinator")));
     Submission submission = submission(keys, sites);
@@ -192,7 +209,7 @@ public final class ScenarioRun {
       submission = submission.with(SiteValues.asIn(start, submission.job()));
     }
     written = Optional.of(submission);
-    JobSpec stated = submission.job();
+    JobSpec stated = ComparisonJob.firstReading(submission.job());
     if (!OutDirectory.hasRun(out)) { // a begun run goes on as it began
       data.requireStatedPersons(stated, rows);
     }
@@ -200,6 +217,7 @@ public final class ScenarioRun {
       rows = rows.forRun(stated, partition, out, this::warn);
     }
     SimulatedData dealt = rows == null ? data.runningText() : rows;
+    dealt = submission.job().compare() == null ? dealt : new SimulatedComparison(dealt);
     ScenarioPlan.Planned plan =
         new ScenarioPlan(scenario, data, dealt, out, listener, this::warn)
             .of(submission, begun, workers == null ? 1 : workers);
@@ -271,7 +289,11 @@ public final class ScenarioRun {
     Map<String, List<String>> refusals = AnalysisPreview.check(options, this::warn);
     SimulatedValidation validation =
         options.job().validationSites() == null ? null : new SimulatedValidation(options);
-    SimulationResult result = Simulation.run(options, listener.begins(options), cluster, keys);
+    SimulationListener audience = listener.begins(options);
+    SimulationResult result = Simulation.run(options, audience, cluster, keys);
+    if (result.isCompleted() && options.job().compareAfter() != null) {
+      compareAfter(options, audience);
+    }
     ModelDirectory model =
         CoordinatorHome.job(out.resolve("coordinator"), stated.name()).modelDirectory();
     if (result.isCompleted() && options.job().hasOwnModels()) {
@@ -301,6 +323,35 @@ public final class ScenarioRun {
             : null,
         validation != null && result.isCompleted() ? validation.run(model) : null,
         RealSites.of(written.orElseThrow()));
+  }
+
+  private void compareAfter(SimulationOptions options, SimulationListener audience)
+      throws IOException {
+    Optional<Path> start =
+        Stream.concat(
+                Stream.ofNullable(scenario.initialWeights),
+                keys().unresolved().stream()
+                    .flatMap(asked ->
+                        Stream.of(
+                            job.toAbsolutePath().resolveSibling(asked.from()),
+                            Path.of(asked.from()))))
+            .filter(Files::isDirectory)
+            .findFirst();
+    SimulationResult result =
+        SimulatedComparison.after(
+            options,
+            earlier ->
+                start.flatMap(
+                    model -> ComparisonFile.jobsOf(ModelDirectory.at(model).path()).apply(earlier)),
+            new SimulationListener() {
+              @Override
+              public void comparing(String site, double share) {
+                audience.comparing(site, share);
+              }
+            });
+    if (!result.isCompleted()) {
+      warn("the model is not compared with the one that it continued: " + result.reason());
+    }
   }
 
   private RunOutcome.OnTest onTest(JobSpec job, ModelDirectory model, TestSet test, int workers) {

@@ -1,6 +1,7 @@
 package io.tributary.simulation.run;
 
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.finetune.MemoryNeed;
@@ -16,7 +17,12 @@ public final class Workers {
 
   /** As many as there are cores for, with so many threads each, and memory. */
   public static int standard(JobSpec job, int threads) {
-    if (LocalTorch.computes(job.modelConfig())) {
+    if (job.compare() != null) {
+      return ComparisonJob.readings(job).stream()
+          .mapToInt(each -> standard(each, threads))
+          .min()
+          .orElseThrow();
+    } else if (LocalTorch.computes(job.modelConfig())) {
       return 1; // each would have a process, with a copy of the model
     }
     int cores = Math.max(1, Runtime.getRuntime().availableProcessors() / Math.max(1, threads));

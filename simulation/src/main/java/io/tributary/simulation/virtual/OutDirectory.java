@@ -139,7 +139,7 @@ public final class OutDirectory {
     }
     Path file = options.out().resolve(IDENTITY);
     boolean withoutInt8 =
-        options.job().model().base() == null
+        options.job().files().isEmpty()
             || (Files.exists(file)
                 ? beganBeforeInt8(read(file))
                 : anyOfStudy(options.out(), OutDirectory::beganBeforeInt8));

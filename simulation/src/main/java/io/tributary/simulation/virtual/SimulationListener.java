@@ -42,6 +42,9 @@ public interface SimulationListener {
   /** A training or an evaluation came to its end at a site. */
   default void taskOver() {}
 
+  /** A site has done this share of a comparison. Called on any thread. */
+  default void comparing(String site, double share) {}
+
   /** An attempt at a round was recorded; also those of an earlier process, at the start. */
   default void round(RoundLine line) {}
 

@@ -12,6 +12,7 @@ import io.tributary.client.ports.TaskExecutor;
 import io.tributary.client.task.PrivateWork;
 import io.tributary.client.task.SiteClasses;
 import io.tributary.client.terms.PrivateTerms;
+import io.tributary.client.train.ComparisonTask;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -25,6 +26,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.program.NoisySchedule;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.store.CrashPoint;
 import io.tributary.common.tls.SiteName;
 import io.tributary.common.wire.TaskId;
@@ -210,6 +212,24 @@ final class VirtualClient implements LocalTrainer, SiteClasses.Holder {
         site.trainer()
             .apply(engine)
             .evaluate(task, task.round() == 0 ? fleet.timing(name, control) : control));
+  }
+
+  @Override
+  public ComparisonCounts compare(ComparisonTask task, TaskControl control) {
+    TaskControl heard =
+        new TaskControl() {
+          @Override
+          public void progress(long done, long total) {
+            control.progress(done, total);
+            fleet.audience.comparing(name.value(), (double) done / Math.max(1, total));
+          }
+
+          @Override
+          public void checkNotCancelled() {
+            control.checkNotCancelled();
+          }
+        };
+    return fleet.workers.train(engine -> site.trainer().apply(engine).compare(task, heard));
   }
 
   /** One process of the client: what is gone when it drops out. */

@@ -14,6 +14,7 @@ import io.tributary.common.history.Origin;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.BaseModel;
+import io.tributary.common.model.HeadRules;
 import io.tributary.common.model.InitialWeights;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.model.ModelDirectory;
@@ -41,8 +42,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a {@code model.from} that is a trained classifier as a base and initial weights. Sites then
- * keep the base that they have, and the head can be matched to the job's classes by name.
+ * Reads a {@code model.from} that is a trained model as a base and initial weights. Sites then keep
+ * the base that they have, and a classifier's head can be matched to the job's classes by name.
  */
 @NullMarked
 final class ContinuedModels {
@@ -65,8 +66,8 @@ final class ContinuedModels {
     ModelDescription description = ours.description();
     TransformerConfig model = description.model();
     if (model == null
-        || LastLayer.of(model).isEmpty()
-        || !hasTaskOf(model, description.classes())
+        || !(goesOnWriting(model)
+            || (LastLayer.of(model).isPresent() && hasTaskOf(model, description.classes())))
         || !keepsTuningOf(model)
         || Histories.of(ours).showsNoTraining()) {
       return Optional.empty();
@@ -129,6 +130,17 @@ final class ContinuedModels {
     }
   }
 
+  /** Under DP-SGD new adapters have a frozen A, which trained ones lack. */
+  private boolean goesOnWriting(TransformerConfig model) {
+    return model.base() != null
+        && model.head().kind() == HeadRules.Kind.CAUSAL_LM
+        && model.tuning().kind() == TuningRules.Kind.LORA
+        && job.classes() == null
+        && job.chatFormat() == null
+        && (job.head() == null || job.head() == HeadRules.Kind.CAUSAL_LM)
+        && !stated.keys().at("/privacy/protect").asText().equals("record");
+  }
+
   private boolean mayContinue() {
     return !stated.startsFromWeights() && stated.keys().path("rounds").asInt(1) > 0;
   }
@@ -175,6 +187,7 @@ final class ContinuedModels {
   private StatedJob startingFrom(ModelDirectory start, ModelHistory history) throws IOException {
     ModelDescription description = start.description();
     TransformerConfig model = description.model();
+    boolean writes = model.head().languageModel();
     Pretrained read =
         new Pretrained(
             model
@@ -185,9 +198,9 @@ final class ContinuedModels {
             description.classes(),
             null,
             false,
-            Pretrained.Tokens.NONE,
+            writes ? TrainedTokens.of(model, job) : Pretrained.Tokens.NONE,
             CachedStarts.keep(start, history),
-            null);
+            writes ? WeightSizes.of(model.base()) : null);
     return stated
         .on(
             job.classes() == null

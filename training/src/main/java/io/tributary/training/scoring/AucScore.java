@@ -42,6 +42,13 @@ final class AucScore {
         : Optional.of(new AucScore(orders, records.size()));
   }
 
+  /** Returns the jackknife's pseudo-values. Their mean is the AUC, with DeLong's variance. */
+  List<double[]> parts() {
+    return Arrays.stream(influences)
+        .mapToObj(each -> new double[] {value + influences.length * each, 1})
+        .toList();
+  }
+
   Estimate estimate() {
     return new Estimate(value, interval(value, error(influences), 0));
   }

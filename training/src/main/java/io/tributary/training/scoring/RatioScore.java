@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /** A score that follows from two sums over records: loss, accuracy, micro-F1 or RMSE. */
 final class RatioScore {
@@ -76,6 +77,12 @@ final class RatioScore {
                     metric + " is no ratio of sums for these records");
           };
     }
+  }
+
+  List<double[]> parts() {
+    return IntStream.range(0, numerators.length)
+        .mapToObj(record -> new double[] {numerators[record], denominators[record]})
+        .toList();
   }
 
   private double of(double numerator, double denominator) {

@@ -27,10 +27,6 @@ public final class RightShares {
     return records.values().stream().mapToDouble(Count::right).sum() / answers();
   }
 
-  /**
-   * Returns Wilson's interval for as many independent answers as would give this variance (Kish's
-   * effective sample size). That is at least the number of records, and at most that of answers.
-   */
   public Interval interval() {
     double share = share();
     double answers = answers();
@@ -38,8 +34,7 @@ public final class RightShares {
         records.values().stream()
             .mapToDouble(each -> Math.pow((each.right - share * each.all) / answers, 2))
             .sum();
-    double effective = variance == 0 ? records.size() : share * (1 - share) / variance;
-    return Interval.wilson(share, Math.clamp(effective, records.size(), answers));
+    return Interval.ofClusters(share, variance, records.size(), answers);
   }
 
   /** Compares it with another model's answers to the same questions, record by record. */

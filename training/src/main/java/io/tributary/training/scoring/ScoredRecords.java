@@ -121,6 +121,13 @@ public record ScoredRecords(Objective objective, List<List<ScoredExample>> recor
         : new RatioScore(metric, records).estimate();
   }
 
+  /** Returns what each record adds to the numerator and to the denominator of such a score. */
+  public List<double[]> parts(Metric metric) {
+    return metric == Metric.AUC
+        ? AucScore.of(records).orElseThrow().parts()
+        : new RatioScore(metric, records).parts();
+  }
+
   /** Such a score, minus that of another model on the same records. */
   public Difference minus(ScoredRecords other, Metric metric) {
     if (other.records.size() != records.size()) {

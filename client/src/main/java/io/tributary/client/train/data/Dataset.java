@@ -190,6 +190,12 @@ public abstract class Dataset {
   /** Returns the validation set of {@link #split} record by record. */
   public abstract ScoringSet validationSet();
 
+  /** Returns the records that {@link #testSet} scores, ascending. */
+  abstract int[] usableRecords();
+
+  /** Returns the records of {@link #validationSet}, if all are usable and none is running text. */
+  abstract IntStream validationRecords();
+
   /** Returns the data for DP-SGD. This must never refuse because of what a record holds. */
   public abstract PrivateData privateData(TrainingEngine engine);
 

@@ -142,7 +142,13 @@ final class PlainTextData extends TextData {
               new InfillingExamples(
                   tokens, texts.marks(), length, rules.maskedShare(), heldOut, seed));
       case CLASSIFICATION -> labelled(texts);
-      case CUSTOM, REGRESSION, STATISTICS, ANALYSIS, TOKEN_CLASSIFICATION, MULTI_LABEL ->
+      case CUSTOM,
+          REGRESSION,
+          STATISTICS,
+          ANALYSIS,
+          COMPARISON,
+          TOKEN_CLASSIFICATION,
+          MULTI_LABEL ->
           throw new IllegalStateException("no objective of plain texts: " + job.objective());
     };
   }

@@ -196,9 +196,7 @@ public class RowData extends Dataset {
   /** Returns the record of each row of the {@link #split}'s training set. */
   final int[] trainingRecords() {
     TableExamples examples = examples();
-    int[] all = site.rows().toArray();
-    return IntStream.range(0, examples.training().count())
-        .map(index -> Arrays.binarySearch(all, examples.trainingRow(index)))
+    return recordsOf(IntStream.range(0, examples.training().count()).map(examples::trainingRow))
         .toArray();
   }
 
@@ -206,6 +204,21 @@ public class RowData extends Dataset {
   public ScoringSet validationSet() {
     return ScoringSet.OfRows.all(
         model(), split().heldOut(), table().personsOf(examples().heldOutRows()));
+  }
+
+  @Override
+  final int[] usableRecords() {
+    return recordsOf(IntStream.of(examples().reading().usable())).toArray();
+  }
+
+  @Override
+  final IntStream validationRecords() {
+    return recordsOf(IntStream.of(examples().heldOutRows()));
+  }
+
+  private IntStream recordsOf(IntStream tableRows) {
+    int[] all = site.rows().toArray();
+    return tableRows.map(row -> Arrays.binarySearch(all, row));
   }
 
   @Override

@@ -86,6 +86,19 @@ abstract class SequenceData extends Dataset {
   }
 
   @Override
+  final int[] usableRecords() {
+    return IntStream.of(ScoringSet.flat(orRefuse(() -> testRecords("this site's data", _ -> {}))))
+        .sorted()
+        .toArray();
+  }
+
+  @Override
+  final IntStream validationRecords() {
+    Examples heldOut = split().examples().heldOut();
+    return IntStream.range(0, heldOut.count()).map(heldOut::record).distinct();
+  }
+
+  @Override
   public final PrivateData privateData(TrainingEngine engine) {
     RecordExamples examples = orRefuse(this::byRecord);
     return new PrivateData(

@@ -1,11 +1,13 @@
 package io.tributary.client.train.model;
 
+import io.tributary.client.compare.Comparer;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.data.images.StoredImage;
 import io.tributary.client.data.site.DataWatch;
 import io.tributary.client.data.site.SiteData;
 import io.tributary.client.data.site.SiteTable;
 import io.tributary.client.data.tables.TableColumns;
+import io.tributary.client.train.ComparisonTask;
 import io.tributary.client.train.EvaluationTask;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.client.train.LocalPlan;
@@ -17,6 +19,7 @@ import io.tributary.client.train.TaskControl;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.client.train.TrainingTask;
 import io.tributary.client.train.data.CoarseRows;
+import io.tributary.client.train.data.Dataset;
 import io.tributary.client.train.data.Datasets;
 import io.tributary.client.train.data.Preparations;
 import io.tributary.client.train.data.SmallClasses;
@@ -27,6 +30,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.AnswerSums;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.model.Feature;
@@ -34,6 +38,7 @@ import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.program.Trait;
+import io.tributary.common.scores.ComparisonCounts;
 import io.tributary.common.spill.WorkScope;
 import io.tributary.common.stated.BalancedRounds;
 import io.tributary.common.stated.TunedDefaults;
@@ -44,6 +49,8 @@ import io.tributary.training.TrainingDivergedException;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.TrainingProgress;
 import io.tributary.training.TrainingResult;
+import io.tributary.training.decode.DecodingEngines;
+import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.examples.ExampleSource;
 import io.tributary.training.table.ScaledRows;
 import java.io.IOException;
@@ -230,6 +237,13 @@ public final class ModelTrainer implements LocalTrainer {
     requireCurrent();
     List<SiteData> newest = candidate == null ? data : candidate;
     requireSound(newest.get(0));
+    if (job.compare() != null) {
+      SiteCheck found = checkModels(job, newest.get(0));
+      if (found.refusal() == null) {
+        policy.accept(plan(job, newest));
+      }
+      return found;
+    }
     SiteCheck table = Datasets.atSite(job, newest.get(0)).checkColumns().orElse(null);
     if (table != null && table.refusal() != null) {
       return table;
@@ -245,6 +259,28 @@ public final class ModelTrainer implements LocalTrainer {
               summary -> LOG.info("job={} {}", job.name(), OneLine.of(summary, Integer.MAX_VALUE)));
     }
     return table == null ? new SiteCheck(plan.exampleCount(), null) : table;
+  }
+
+  /** A comparison is checked by the kind of its data alone, since its bases may not be here. */
+  private static SiteCheck checkModels(JobSpec job, SiteData site) {
+    List<Dataset> readings =
+        ComparisonJob.readings(job).stream().map(each -> Datasets.atSite(each, site)).toList();
+    return readings.stream()
+        .flatMap(each -> each.checkColumns().stream())
+        .filter(found -> found.refusal() != null)
+        .findFirst()
+        .orElseGet(() -> new SiteCheck((long) readings.getFirst().count(), null));
+  }
+
+  @Override
+  public ComparisonCounts compare(ComparisonTask task, TaskControl control) {
+    return compare(task, DecodingEngines.cached(), control);
+  }
+
+  /** The same with the engines that a site has chosen for generating text. */
+  public ComparisonCounts compare(
+      ComparisonTask task, DecodingEngine.Factory decoders, TaskControl control) {
+    return new Comparer(task, data.get(0), engine, decoders, leastCell).counts(control);
   }
 
   @Override
@@ -353,6 +389,13 @@ public final class ModelTrainer implements LocalTrainer {
 
   private LocalPlan plan(JobSpec job, List<SiteData> sites) {
     sites.forEach(ModelTrainer::requireSound);
+    if (job.compare() != null) {
+      SiteCheck found = checkModels(job, sites.get(0));
+      if (found.refusal() != null) {
+        throw new TaskRefusedException(found.refusal());
+      }
+      return new LocalPlan(Math.max(1, found.usableRows()), 1, 1);
+    }
     if (sites.size() == 1) {
       preparations.require(job, sites.get(0));
     }

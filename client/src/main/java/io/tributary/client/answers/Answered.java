@@ -1,4 +1,4 @@
-package io.tributary.cli.evaluate;
+package io.tributary.client.answers;
 
 import io.tributary.client.predict.GenerationPredictor;
 import io.tributary.client.predict.Prediction;
@@ -12,17 +12,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A question and what a model wrote. Neither the order of calls nor that of arguments matters. */
-record Answered(Question question, GenerationPredictor.Reply reply) {
+public record Answered(Question question, GenerationPredictor.Reply reply) {
   /** An expected call, and the written one of its tool that is most like it. */
-  record Pair(ToolCall expected, @Nullable ToolCall written) {
+  public record Pair(ToolCall expected, @Nullable ToolCall written) {
     /** Says for each argument of either whether both have it with the same value. */
-    Map<String, Boolean> arguments() {
+    public Map<String, Boolean> arguments() {
       return written == null
           ? Map.of()
           : new GeneratedAnswer(expected.arguments(), written.arguments()).fields();
     }
 
-    boolean isRight() {
+    public boolean isRight() {
       return written != null && !arguments().containsValue(false);
     }
 
@@ -31,20 +31,20 @@ record Answered(Question question, GenerationPredictor.Reply reply) {
     }
   }
 
-  int record() {
+  public int record() {
     return question.record();
   }
 
-  List<ToolCall> expected() {
+  public List<ToolCall> expected() {
     return question.answer().calls();
   }
 
-  List<ToolCall> written() {
+  public List<ToolCall> written() {
     return reply.calls();
   }
 
   /** One for each expected call. The right ones are paired first, so that none is taken away. */
-  List<Pair> pairs() {
+  public List<Pair> pairs() {
     List<ToolCall> left = new ArrayList<>(written());
     List<Pair> pairs = new ArrayList<>();
     List<ToolCall> open = new ArrayList<>(expected());
@@ -66,30 +66,30 @@ record Answered(Question question, GenerationPredictor.Reply reply) {
     return pairs;
   }
 
-  boolean hasRightTools() {
+  public boolean hasRightTools() {
     return written().size() == expected().size()
         && pairs().stream().allMatch(pair -> pair.written != null);
   }
 
-  boolean hasRightCalls() {
+  public boolean hasRightCalls() {
     return written().size() == expected().size() && pairs().stream().allMatch(Pair::isRight);
   }
 
   /** Both texts without their thoughts, of which some formats leave only the end. */
-  GeneratedAnswer texts() {
+  public GeneratedAnswer texts() {
     String thought = "(?s)^.*?</think>";
     return new GeneratedAnswer(
         question.expected().replaceFirst(thought, ""),
         reply.message().content().replaceFirst(thought, ""));
   }
 
-  boolean isUnfinished() {
+  public boolean isUnfinished() {
     return reply.prediction() instanceof Prediction.Unanswered
         || GenerationPredictor.isCutOff(reply.prediction());
   }
 
   /** Names the kind of error. With tools, only the calls are judged. */
-  Optional<String> error() {
+  public Optional<String> error() {
     if (question.hasTools() ? hasRightCalls() : (texts().isExact() || texts().isSameJson())) {
       return Optional.empty();
     } else if (isUnfinished()) {

@@ -1,4 +1,4 @@
-package io.tributary.cli.evaluate;
+package io.tributary.client.answers;
 
 import io.tributary.client.predict.AskedModel;
 import io.tributary.client.predict.GenerationPredictor;
@@ -18,21 +18,19 @@ import org.jspecify.annotations.Nullable;
  * @param total of the test set
  * @param maxTokens of an answer
  */
-record AskedQuestions(List<Question> questions, int total, int maxTokens) {
+public record AskedQuestions(List<Question> questions, int total, int maxTokens) {
   /**
    * By default, the expected answers have about so many tokens in all, which takes minutes on a
    * CPU.
    */
-  static final int TOKENS = 20_000;
-
-  private static final int QUESTIONS_AT_ONCE = 64;
+  public static final int TOKENS = 20_000;
 
   /**
    * Draws conversations, whose questions stay together since they share their beginning.
    *
    * @param most questions; null for as many as {@link #TOKENS} allows
    */
-  static AskedQuestions draw(
+  public static AskedQuestions draw(
       AskedModel model, List<List<Question>> conversations, @Nullable Integer most) {
     List<List<Question>> shuffled = new ArrayList<>(conversations);
     Collections.shuffle(shuffled, new Random(0));
@@ -54,23 +52,25 @@ record AskedQuestions(List<Question> questions, int total, int maxTokens) {
         Math.min(GenerationSettings.MAX_LENGTH, Math.max(least, 2 * lengths.getMax())));
   }
 
-  AskedQuestions withTools() {
+  public AskedQuestions withTools() {
     return new AskedQuestions(
         questions.stream().filter(Question::hasTools).toList(), total, maxTokens);
   }
 
-  List<Answered> ask(AskedModel model, ScoringProgress progress) {
-    List<Answered> answers = new ArrayList<>();
+  public List<Answered> ask(AskedModel model, ScoringProgress progress) {
     try (GenerationPredictor predictor = new GenerationPredictor(model, true, maxTokens)) {
-      for (int first = 0; first < questions.size(); first += QUESTIONS_AT_ONCE) {
-        progress.at("generating answer", first, questions.size());
-        List<Question> some =
-            questions.subList(first, Math.min(questions.size(), first + QUESTIONS_AT_ONCE));
-        predictor
-            .answerAll(some.stream().map(Question::messages).toList())
-            .forEach(reply -> answers.add(new Answered(questions.get(answers.size()), reply)));
-      }
+      return ask(predictor, progress);
     }
+  }
+
+  public List<Answered> ask(GenerationPredictor predictor, ScoringProgress progress) {
+    List<Answered> answers = new ArrayList<>();
+    progress.at("generating answer", 0, questions.size());
+    List<GenerationPredictor.Reply> replies =
+        predictor.answerAll(
+            questions.stream().map(Question::messages).toList(),
+            done -> progress.at("generating answer", done, questions.size()));
+    replies.forEach(reply -> answers.add(new Answered(questions.get(answers.size()), reply)));
     return answers;
   }
 }
