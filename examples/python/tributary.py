@@ -927,7 +927,8 @@ def _scores(part, metrics=None):
 
 def _held_out(record):
     part = record.get("heldOut", {})
-    return {} if "statistics" in part else part  # statistics have no loss
+    compares = any("comparison" in site for site in part.get("sites", []))
+    return {} if compares or "statistics" in part else part  # neither has a loss
 
 
 def _site_rows(record, own):
@@ -1040,8 +1041,6 @@ class Run:
     def __init__(self, records, own, digest, fetch):
         self.records, self.digest, self.model, self._fetch = records, digest, None, fetch
         self.statistics = [c for r in records for c in r.get("heldOut", {}).get("statistics", {}).get("columns", [])]
-        if any("comparison" in site for r in records for site in r.get("heldOut", {}).get("sites", [])):
-            records = []  # the one record of a comparison has no loss
         self.rounds = [_full_row(record, own) for record in records if record["outcome"] != "aborted"]
         self.by_site = [row for record in records for row in _site_rows(record, own)]
 

@@ -89,6 +89,18 @@ class FineTuning(unittest.TestCase):
         with self.assertRaisesRegex(tributary.Error, "is gone: out="):
             copied.predict(texts)
 
+    def test_a_comparison_is_a_frame(self) -> None:
+        for name, steps in (("short", 2), ("long", 40)):
+            job = {**JOB, "local": {"steps": steps, "batch_size": 2}}
+            tributary.simulate(job, data="sites", out=name, quiet=True)
+        run = tributary.simulate({"compare": ["short", "long"], "data": {"held_out_share": 1}}, data="sites")
+        assert run.comparison
+        self.assertEqual(run["loss"], [None])
+        self.assertEqual({seen["model"] for seen in run.comparison["trainedOn"]}, {"short", "long"})
+        totals = [row for row in run.comparison["rows"] if (row["site"], row["score"]) == (None, "auc")]
+        self.assertAlmostEqual(totals[1]["difference"], totals[1]["value"] - totals[0]["value"])
+        self.assertEqual(len(run.frame(comparison=True)), len(run.comparison["rows"]))
+
     def test_a_site_answers_from_its_personal_model(self) -> None:
         model = {"from": "jobs/tiny", "tuning": {"kind": "lora"}, "personal": ["*.lora.up"]}
         job = {"rounds": 2, "model": model, "local": {"steps": 20, "batch_size": 4, "learning_rate": 0.05}}
@@ -121,6 +133,9 @@ class FineTuning(unittest.TestCase):
         self.assertEqual(real.digest, simulated.digest)
         self.assertEqual(list(real.weights), list(simulated.weights))
         self.assertEqual(real.predict(["a review"]), simulated.predict(["a review"]))
+        compared = remote.follow(remote.submit({"name": "which", "compare": ["tuned"], "data": {"held_out_share": 1}}))
+        assert compared.comparison
+        self.assertEqual({row["site"] for row in compared.comparison["rows"]}, {None, "north", "south"})
         with self.assertRaisesRegex(tributary.Error, "^[^\n]*no directory"):
             remote.submit({**JOB, "model": {"from": "./no/such/model"}})
 

@@ -372,6 +372,10 @@ schedule.name:
   model: {from: gpt2}
   local: {batch-size: 2}
   schedule: {name: balanced}
+schedule.kept-change:
+  model: {from: gpt2, initial-weights: '0000000000000000000000000000000000000000000000000000000000000000'}
+  local: {batch-size: 2}
+  schedule: {kept-change: 0.7}
 schedule.passes:
   model: {from: gpt2}
   local: {batch-size: 2}

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tributary.client.predict.AskedModel;
 import io.tributary.common.history.HistoryFile;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.NewModelDirectory;
 import io.tributary.common.model.TransformerConfig;
 import java.io.IOException;
@@ -209,13 +211,14 @@ class ComparedModelsTest {
 
   @Test
   @Tag("slow")
-  void aContinuedLanguageModelKeepsItsBaseAndEndsByAComparison() throws IOException {
+  void aContinuedLanguageModelKeepsItsBaseAndHalfItsChangeAndIsCompared() throws IOException {
     TinyAssistant.write("llama", here.directory());
     for (String site : List.of("a", "b")) {
       here.write("sites/" + site + ".jsonl", TinyAssistant.conversations(150));
     }
     here.write("january.yaml", "{name: january, rounds: 2, model: {from: llama}}");
-    here.write("february.yaml", "{name: february, rounds: 2, model: {from: january}}");
+    here.write(
+        "february.yaml", "{name: february, rounds: 6, schedule: balanced, model: {from: january}}");
     assertThat(
             here.json(SIMULATE + "~january.yaml --data ~sites --out ~january")
                 .has("modelComparison"))
@@ -233,8 +236,25 @@ class ComparedModelsTest {
         .contains("Models by right answers");
     assertThat(baseOf("february")).isEqualTo(baseOf("january"));
 
+    here.write(
+        "whole.yaml",
+        "{name: whole, rounds: 6, schedule: {kept-change: 1}, compare-after: false, model: {from: january}}");
+    assertThat(
+            here.json(SIMULATE + "~whole.yaml --data ~sites --out ~whole").has("modelComparison"))
+        .isFalse();
+    float[] start = weightsOf("january");
+    float[] halfway = weightsOf("whole");
+    for (int i = 0; i < start.length; i++) {
+      halfway[i] = (halfway[i] + start[i]) / 2;
+    }
+    assertThat(weightsOf("february")).containsExactly(halfway, within(1e-6f)).isNotEqualTo(start);
+
     JsonNode withBase = compare("compare: [llama, february]", "--data ~sites");
     assertThat(rows(withBase, "a", "llama")).hasSize(2);
+  }
+
+  private float[] weightsOf(String run) {
+    return AskedModel.at(ModelDirectory.at(here.directory().resolve(run)).path()).weights().get();
   }
 
   private String baseOf(String run) throws IOException {

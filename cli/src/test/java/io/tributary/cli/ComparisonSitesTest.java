@@ -163,10 +163,13 @@ class ComparisonSitesTest extends ExampleFederation {
       Files.writeString(directory.resolve(site + ".jsonl"), TinyAssistant.conversations(200));
       change(site + ".yaml", "(?m)^data:.*(\\n .*)*", "data: " + site + ".jsonl");
     }
+    closeAll();
+    change("coordinator.yaml", "home: ", "spool: {keep: true}\nhome: ");
+    serve();
     start("north", "south");
     Files.writeString(
         directory.resolve("job.yaml"),
-        "{name: january, rounds: 2, model: {from: llama}, round: {cohort: 2}}");
+        "{name: january, rounds: 6, schedule: balanced, model: {from: llama}, round: {cohort: 2}}");
     run(0, "job submit --job ~job.yaml --wait" + CONFIG);
 
     assertThat(
@@ -174,7 +177,11 @@ class ComparisonSitesTest extends ExampleFederation {
                 0,
                 "job clone january --name february --from-head --set sites=[north] --wait"
                     + CONFIG))
-        .contains("february-comparison", "By right answers, february is within chance of january");
+        .contains(
+            "keeps 0.5 of the job's change",
+            "february-comparison",
+            "By right answers, february is within chance of january");
+    run(0, "log replay february" + CONFIG);
     JsonNode result = json("job show february" + CONFIG).at("/modelComparison");
     assertThat(result.path("validationSets").toString()).isEqualTo("[\"north\"]");
     assertThat(result.path("trainedOn")).isEmpty();

@@ -293,6 +293,9 @@ public record JobSpec(
             privacy,
             evaluate);
     schedule = schedule == null || schedule.name() == ScheduleRules.Name.PLAIN ? null : schedule;
+    if (schedule != null && model.initialWeights() == null) {
+      Checks.absent(ScheduleRules.KEPT_CHANGE, schedule.keptChange(), "jobs that continue a model");
+    }
     MethodChoice chosen = MethodChoice.of(combination, objective, data, config, rounds, schedule);
     local = chosen.local();
     if (chosen.method() == Method.JOINT_STEPS || combination.algorithm().needs(Need.PLAIN_MEAN)) {
@@ -359,6 +362,11 @@ public record JobSpec(
     keys.put("rounds", otherRounds);
     keys.put("round", otherRules);
     return Kinds.create(JobSpec.class, keys);
+  }
+
+  /** Whether its last round goes a part of the way back to the initial weights. */
+  public boolean keepsPartOfItsChange() {
+    return schedule != null && schedule.keptChange() != null;
   }
 
   /** The same job with other local training. If that has no passes, the job loses its schedule. */

@@ -28,6 +28,9 @@ public final class BalancedRounds {
   /** What a small site takes over all rounds, so that the model learns its task. */
   static final int SMALL_SITE_STEPS = 80;
 
+  /** With more, a continued model forgets what only an absent site has taught it. */
+  static final double KEPT_CHANGE = 0.5;
+
   static final AggregationRules MEAN =
       new AggregationRules(new UnweightedMean(null, null).unbounded());
 

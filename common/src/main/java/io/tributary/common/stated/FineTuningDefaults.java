@@ -11,6 +11,7 @@ import io.tributary.common.algorithm.SiteSteps;
 import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.Method;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.RoundRules;
 import io.tributary.common.job.ScheduleRules;
@@ -475,6 +476,14 @@ public final class FineTuningDefaults {
         && ComparisonJob.mayFollow(
             whole.objective(), whole.rounds(), whole.model(), whole.privacy())) {
       job.fill(ComparisonJob.AFTER, true, "default for a language model that is continued");
+    }
+    if (stated.startsFromWeights()
+        && whole.method() == Method.BALANCED_ROUNDS
+        && whole.rounds() > 0) {
+      job.fill(
+          ScheduleRules.KEPT_CHANGE,
+          BalancedRounds.KEPT_CHANGE,
+          "default, so that a continued model keeps what it knew");
     }
     if (job.has("aggregation")) {
       return;

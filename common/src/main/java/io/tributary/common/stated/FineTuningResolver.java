@@ -70,6 +70,9 @@ final class FineTuningResolver {
     JobKeys.keepStatedWeight(job);
     job.withObjectProperty("model").remove(List.of("from", "revision", "chat-format", "head"));
     JobKeys.unset(job, SHARED_NOISE);
+    if (job.path("schedule").asText().equals("balanced")) { // a default may join the short form
+      job.putObject("schedule").put("name", "balanced");
+    }
     if (ScheduleKeys.movePasses(job)) {
       reasons.put(ScheduleKeys.PASSES, "from schedule.passes");
     }

@@ -12,6 +12,7 @@ import io.tributary.common.job.HeadObstacles;
 import io.tributary.common.job.JobKeys;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.job.ScheduleRules;
 import io.tributary.common.job.TableDefaults;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.common.model.TuningRules;
@@ -104,7 +105,12 @@ public final class JobMethod {
                     + (job.aggregator() instanceof WeightedMean
                         ? ", in which sites count by their size"
                         : "");
-    return Optional.of(tuning + head + schedule + (job.protectsRecords() ? ", under DP-SGD" : ""));
+    String ending =
+        job.keepsPartOfItsChange()
+            ? ". The last round keeps %s of the job's change (%s), so that the model forgets less"
+                .formatted(job.schedule().keptChange(), ScheduleRules.KEPT_CHANGE)
+            : job.protectsRecords() ? ", under DP-SGD" : "";
+    return Optional.of(tuning + head + schedule + ending);
   }
 
   /** Only a drafted table has them, and so was meant to be solved. */

@@ -43,7 +43,8 @@ class ScheduleKeysTest {
     JobSpec job = job("");
 
     assertThat(job).isEqualTo(job("schedule: balanced")).isEqualTo(JobSpec.fromJson(job.toJson()));
-    assertThat(job.schedule()).isEqualTo(new ScheduleRules(ScheduleRules.Name.BALANCED, 80, 1));
+    assertThat(job.schedule())
+        .isEqualTo(new ScheduleRules(ScheduleRules.Name.BALANCED, 80, 1, null));
     assertThat(job.model().textConfig().contextLength()).isEqualTo(2_048);
     assertThat(TextWindows.planned(job.model().textConfig())).isEqualTo(256);
 

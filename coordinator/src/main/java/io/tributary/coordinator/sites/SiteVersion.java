@@ -50,6 +50,10 @@ public record SiteVersion(List<String> capabilities) {
               job -> job.compare() != null,
               "its client compares no models: it must upgrade to " + Caller.COMPARISONS),
           new Need(
+              Caller.COMPARISONS,
+              JobSpec::keepsPartOfItsChange,
+              "its client does not know schedule.kept-change: it must upgrade, or the job must set that key to 1"),
+          new Need(
               Caller.STUDIES,
               job -> job.dataset() != null,
               "its client knows no named data sets: it must upgrade to studies/1"),

@@ -288,6 +288,17 @@ public final class FileModelStore implements ModelStore {
                   models.unsealedStateFile(NEXT),
                   checksums);
         }
+        if (TakeBack.isPartial(spec, base.next())) {
+          String initial = spec.model().initialWeights();
+          requireSound(new ModelRow(0, initial, Optional.empty()));
+          checksums =
+              TakeBack.partly(
+                  models.weightsFile(initial),
+                  spec,
+                  models.unsealedFile(NEXT),
+                  models.unsealedStateFile(NEXT),
+                  checksums);
+        }
         crash.reached(CrashMoment.UPDATES_FOLDED);
       } finally {
         // After the head was read, so that no damage is too late to be seen.
@@ -407,6 +418,9 @@ public final class FileModelStore implements ModelStore {
       List<ModelRow> published = ledger.models(job.runId(), keepAll ? 0 : round + 1 - KEPT_MODELS);
       Set<String> kept = new HashSet<>(retained);
       published.forEach(model -> kept.add(model.digest()));
+      if (spec.keepsPartOfItsChange()) {
+        kept.add(spec.model().initialWeights());
+      }
       newest(published, sendsState() ? KEPT_MODELS : KEPT_STATES)
           .forEach(model -> model.optimizerState().ifPresent(kept::add));
       models.keepOnly(kept);

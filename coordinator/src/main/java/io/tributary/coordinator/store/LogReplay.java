@@ -326,6 +326,11 @@ public final class LogReplay {
             TakeBack.to(model(record.takenBack().toDigest()), job.spec(), model, state, written);
       }
     }
+    if (TakeBack.isPartial(job.spec(), step)) {
+      var unused =
+          TakeBack.partly(
+              model(job.spec().model().initialWeights()), job.spec(), model, state, written);
+    }
     return uploads.counts;
   }
 
