@@ -35,11 +35,11 @@ final class JobTexts {
   static void line(PrintWriter out, JobView job) {
     out.printf(
         Locale.ROOT,
-        "job %s: %s%s, %s rounds%n",
+        "job %s: %s%s%s%n",
         job.job(),
         JobViews.stateName(job),
         job.reason() == null ? "" : " (" + job.reason() + ")",
-        job.progress());
+        job.rounds() == 0 ? "" : ", " + job.progress() + " rounds");
   }
 
   /** All jobs, one a line. */

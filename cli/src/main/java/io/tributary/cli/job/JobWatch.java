@@ -249,7 +249,9 @@ final class JobWatch {
   private void tellNews(JobDetails job) {
     JobStatus status = job.status();
     Set<String> lines = new LinkedHashSet<>();
-    status.history().forEach(round -> lines.add(round(round, status)));
+    status.history().stream()
+        .filter(_ -> job.modelComparison() == null || status.rounds() > 0)
+        .forEach(round -> lines.add(round(round, status)));
     status.sites().stream()
         .filter(site -> site.reason() != null)
         .forEach(site -> lines.add("site " + site.site() + ": " + site.reason()));

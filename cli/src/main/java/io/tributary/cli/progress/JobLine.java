@@ -156,7 +156,7 @@ public final class JobLine {
             : status.roundsAtMost() != null
                 ? "round " + status.round() + " of at most " + status.rounds()
                 : status.round() == 0
-                    ? "initial model"
+                    ? status.rounds() == 0 ? "evaluation" : "initial model"
                     : "round " + status.round() + " of " + status.rounds();
     if (status.waiting() != null) {
       return where

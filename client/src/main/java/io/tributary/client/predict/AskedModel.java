@@ -60,19 +60,34 @@ public record AskedModel(
   }
 
   public static AskedModel at(Path path) {
+    return at(path, true);
+  }
+
+  /** Opens a model that another machine will compute, so it need not fit into this process. */
+  public static AskedModel toSend(Path path) {
+    return at(path, false);
+  }
+
+  private static AskedModel at(Path path, boolean runsHere) {
     if (!isHuggingFace(path)) {
       ModelDirectory named = new ModelDirectory(path);
       ModelDirectory directory = CheckpointImport.sourceOf(named).orElse(named);
       ModelDescription description = directory.description();
-      JobOutline.requireRoomToAnswer(description.config());
+      if (runsHere) {
+        JobOutline.requireRoomToAnswer(description.config());
+      }
       return new AskedModel(path, description, () -> directory.weights(description));
     }
-    return ofHuggingFace(path);
+    return ofHuggingFace(path, runsHere);
   }
 
   /** Opens a Hugging Face directory, or a name on the hub. */
   public static AskedModel ofHuggingFace(Path path) {
-    JobSpec job = unchanged(path);
+    return ofHuggingFace(path, true);
+  }
+
+  private static AskedModel ofHuggingFace(Path path, boolean runsHere) {
+    JobSpec job = unchanged(path, runsHere);
     ModelConfig config = job.modelConfig();
     // The trained tensors of a base model are changes to it, and these begin at 0.
     return new AskedModel(
@@ -83,23 +98,24 @@ public record AskedModel(
   }
 
   /** A job whose first weights leave a Hugging Face model as it is. */
-  private static JobSpec unchanged(Path path) {
+  private static JobSpec unchanged(Path path, boolean runsHere) {
     try {
-      return job(path, "head-only");
+      return job(path, "head-only", runsHere);
     } catch (UserErrorException e) {
       if (Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
           .noneMatch(TransformerConfig.TiedHeadException.class::isInstance)) {
         throw e;
       }
-      return job(path, "lora");
+      return job(path, "lora", runsHere);
     }
   }
 
-  private static JobSpec job(Path path, String tuning) {
+  private static JobSpec job(Path path, String tuning, boolean runsHere) {
     String yaml =
         "{name: predict, rounds: 0, model: {from: %s, tuning: {kind: %s}}, data: {whole-image: false}}"
             .formatted(Json.of(withSlashes(path)), tuning);
     JobOutline.beforeReading(yaml.getBytes(StandardCharsets.UTF_8), Path.of(""), "--model")
+        .filter(_ -> runsHere)
         .ifPresent(outline -> outline.toAnswer().require(1));
     return JobFiles.fromYaml(yaml, Path.of(""), "--model");
   }

@@ -131,7 +131,7 @@ final class JobFigures {
     if (!result.hasScores()) {
       return job.method().isAnalysis()
           ? facts("analysis", job.analysis().method())
-          : facts("result", "statistics");
+          : facts("result", job.objective().toString());
     }
     Optional<Round> kept = result.kept();
     Scored all = result.after();

@@ -148,7 +148,7 @@ public final class ComparisonFile {
 
   private ModelToCompare inDirectory(String name, Path path, Optional<JobReader> home)
       throws IOException {
-    AskedModel model = AskedModel.at(path);
+    AskedModel model = AskedModel.toSend(path);
     Require.that(
         model.description().external() == null || model.fitted().isPresent(),
         name + " is an external network, which only its own program can compute");
