@@ -367,7 +367,8 @@ class BadInputTest {
     assertThat(command.getCommandSpec().positionalParameters())
         .as(command.getCommandSpec().qualifiedName())
         .allMatch(named ->
-            List.of("NAME", "JOB", "LINE|FILE", "COMMAND", "SHELL").contains(named.paramLabel()));
+            List.of("NAME", "JOB", "MODEL", "LINE|FILE", "COMMAND", "SHELL")
+                .contains(named.paramLabel()));
     assertThat(command.getCommandSpec().options())
         .noneMatch(option -> option.longestName().equals("--run"));
     command.getSubcommands().values().forEach(BadInputTest::namesJobs);

@@ -166,6 +166,14 @@ class ComparedModelsTest {
         .first()
         .asString()
         .contains("difference lower");
+
+    JsonNode onGuess = compare("compare: [aged, guess]", "--data ~sites");
+    assertThat(rows(onGuess, "all", "guess"))
+        .as("aged is ahead, but on records that it was trained on")
+        .allMatch(row -> row.path("verdict").asText().equals("unfair"));
+    assertThat(onGuess.hasNonNull("finalLoss")).isFalse();
+    assertThat(here.run(3, SIMULATE + "~compare.yaml --policy none --data ~sites --out ~run"))
+        .contains("job.compare is not the same");
   }
 
   @Test

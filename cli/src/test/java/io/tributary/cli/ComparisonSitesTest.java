@@ -68,8 +68,10 @@ class ComparisonSitesTest extends ExampleFederation {
     assertThat(job.at("/modelComparison/validationSets").toString())
         .isEqualTo("[\"north\",\"south\"]");
     assertThat(job.at("/modelComparison/trainedOn")).isEmpty();
+    assertThat(ComparedModelsTest.rows(job, "north", "patients")).hasSize(2);
     assertThat(ComparedModelsTest.rows(job, "west", "patients"))
-        .hasSize(2)
+        .as("it requires secure aggregation, so it gives only its main score")
+        .hasSize(1)
         .allMatch(row -> row.path("records").asInt() == 200);
     JsonNode last = json("job show patients" + CONFIG).at("/status/history");
     assertThat(ComparedModelsTest.rows(job, "north", "patients").getLast().path("value"))
@@ -102,16 +104,16 @@ class ComparisonSitesTest extends ExampleFederation {
   void aStewardReviewsItAndItOutlastsARestart() throws Exception {
     trainTwoModels();
     restartWith("north", "{approval: steward}");
-    start("north");
+    start("north", "south");
     Files.writeString(
-        directory.resolve("compare.yaml"),
-        "{name: which, sites: [north, south], compare: [short, patients]}");
+        directory.resolve("compare.yaml"), "{name: which, compare: [short, patients]}");
     run(0, "job submit --job ~compare.yaml" + CONFIG);
     await("client jobs --config ~north.yaml", "which");
     assertThat(run(0, "client explain which --config ~north.yaml"))
         .contains("It scores these models here: short, patients.", Disclosure.COMPARISON.text())
         .contains("reads these columns: age")
         .doesNotContain("model update", "own trainer");
+    await("job show which" + CONFIG, "A comparison has no later round");
     assertThat(receivedFiles("north")).isEmpty();
 
     closeAll();
@@ -187,5 +189,14 @@ class ComparisonSitesTest extends ExampleFederation {
     assertThat(result.path("trainedOn")).isEmpty();
     assertThat(json("job compare january february" + CONFIG).at("/modelComparison/validationSets"))
         .hasSize(2);
+
+    // A comparison that no site can do leaves the trained model, and the exit code, as they are.
+    restartWith("north", "{least-cell: 500, jobs: [march, march-comparison, april]}");
+    start("north");
+    for (String month : List.of("march", "april")) {
+      assertThat(run(0, "job clone february --name " + month + " --from-head --wait" + CONFIG))
+          .contains("has no result: `tributary job show " + month + "-comparison` says why");
+    }
+    assertThat(run(0, "job show march-comparison" + CONFIG)).contains("500 records");
   }
 }

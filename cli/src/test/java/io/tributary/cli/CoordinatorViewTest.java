@@ -129,6 +129,11 @@ class CoordinatorViewTest extends ExampleFederation {
         Method.ANALYSIS,
         Objective.ANALYSIS,
         "analysis: {method: trees, outcome: {name: label, values: [a, b, c]}, covariates: [x], trees: {count: 1, max-depth: 1}}"),
+    COMPARISON(
+        DataKind.ROWS,
+        Method.LOCAL_STEPS,
+        Objective.COMPARISON,
+        "rounds: 1, model: {preset: mlp}, data: {" + CLASSES + "}"),
     STATISTICS(
         DataKind.ROWS,
         Method.LOCAL_STEPS,
@@ -175,7 +180,7 @@ class CoordinatorViewTest extends ExampleFederation {
           OpenAnswer key set_digest agreement pads lacking refusal for_good
           LogRequest run_id from_sequence receipt_rounds
           ModelRequest run_id offset
-          BaseRequest key lacking_chunks
+          BaseRequest key lacking_chunks digest
           CheckAnswer id usable_rows missing_columns reason obstacle rough_examples lacking least_cell conversations
           Consent run_id verdict reason goes_on_without
           Catalogue datasets remarks limits reading
@@ -232,6 +237,12 @@ class CoordinatorViewTest extends ExampleFederation {
       return;
     }
     submit(0);
+    if (kind == Kind.COMPARISON) { // it consists of each site's main scores
+      assertThat(json("job show a" + CONFIG).at("/modelComparison/rows").findValuesAsText("score"))
+          .containsOnly("accuracy");
+      assertThat(findings()).containsExactly("EvaluationReport.comparison_json");
+      return;
+    }
     JobSpec job = resolvedJob();
     assertThat(job.method()).isEqualTo(kind.method);
     assertThat(job.objective()).isEqualTo(kind.objective);
@@ -250,6 +261,8 @@ class CoordinatorViewTest extends ExampleFederation {
     Set<String> found = findings();
     if (kind == Kind.STATISTICS) {
       assertThat(found).contains("EvaluationReport.statistics_json", "stored scores of one site");
+    } else if (kind == Kind.COMPARISON) {
+      assertThat(found).contains("EvaluationReport.comparison_json");
     } else if (kind != Kind.VALIDATION) {
       assertThat(found).contains("unmasked upload", "stored unmasked upload");
     }
@@ -329,8 +342,11 @@ class CoordinatorViewTest extends ExampleFederation {
     here.write(
         "coordinator.yaml",
         "{listen: {host: 127.0.0.1, port: 0}, admin: {port: 0}, home: home, tls: {directory: pki}, spool: {keep: true}}");
-    if (kind == Kind.VALIDATION) {
+    if (kind == Kind.VALIDATION || kind == Kind.COMPARISON) {
       importFirstModel();
+    }
+    if (kind == Kind.COMPARISON) {
+      here.write("job.yaml", "{name: a, compare: [home/imported/first]}");
     }
     run(0, "certs init --dir ~pki");
     SITES.forEach(site -> run(0, "certs issue --dir ~pki --site " + site));

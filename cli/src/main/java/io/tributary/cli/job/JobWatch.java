@@ -44,7 +44,7 @@ final class JobWatch {
   private static final String SAME = " and the same --config or --coordinator";
 
   static final String EXIT_CODES =
-      "Exit codes after waiting: 0 completed, 1 failed, 3 just submitted but waits for the approval of a near repeat, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
+      "Exit codes after waiting: 0 completed, 1 failed, 3 declined by too many sites, or just submitted but waits for the approval of a near repeat, 4 stopped, 5 paused, 6 not ended within --timeout, or no coordinator for 5 minutes. Ctrl-C leaves the job running.";
 
   private final Supplier<JobDetails> coordinator;
   private final BooleanSupplier homeIsEmpty;

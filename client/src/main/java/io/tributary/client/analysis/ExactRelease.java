@@ -124,7 +124,7 @@ public final class ExactRelease {
 
   private static Map<String, RowSet> comparedRows(JobSpec job, SiteTable site, int cell) {
     TableSketches sketches = new TableSketches(site.table());
-    SharedRecords usable = new SharedRecords(new ComparisonTask(job, _ -> false), site);
+    SharedRecords usable = new SharedRecords(new ComparisonTask(job, _ -> false, false), site);
     Map<String, RowSet> sets =
         sketches.of(
             ((SiteTable) usable.data()).rows(),

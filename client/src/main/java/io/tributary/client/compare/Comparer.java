@@ -51,6 +51,7 @@ public final class Comparer {
   private final TrainingEngine engine;
   private final DecodingEngine.Factory decoders;
   private final int leastCell;
+  private final boolean mainScoreOnly;
   private @Nullable AskedQuestions questions; // drawn for the first model, and asked of all
 
   public Comparer(
@@ -64,6 +65,7 @@ public final class Comparer {
     this.engine = engine;
     this.decoders = decoders;
     this.leastCell = leastCell;
+    this.mainScoreOnly = task.mainScoreOnly();
   }
 
   /** Returns the scores that every model has, and that are over enough records. */
@@ -118,7 +120,7 @@ public final class Comparer {
     if (!scored.isFinite()) {
       throw new TaskRefusedException("the model " + model.name() + " answers NaN or infinity");
     }
-    return RecordScores.of(scored, leastCell);
+    return RecordScores.of(scored, leastCell, mainScoreOnly);
   }
 
   private static float[] weights(ModelToCompare model, JobSpec reading) {

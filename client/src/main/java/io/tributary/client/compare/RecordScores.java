@@ -4,11 +4,13 @@ import io.tributary.client.answers.Answered;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.scores.ComparedScore;
 import io.tributary.common.scores.PairedSums;
+import io.tributary.common.scores.RareClass;
 import io.tributary.training.scoring.Metric;
 import io.tributary.training.scoring.ScoredExample;
 import io.tributary.training.scoring.ScoredRecords;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -22,10 +24,10 @@ import java.util.stream.IntStream;
  * @param parts what each record adds to a score's numerator and to its denominator
  */
 record RecordScores(Map<ComparedScore, List<double[]>> parts) {
-  static RecordScores of(ScoredRecords scored, int leastCell) {
+  static RecordScores of(ScoredRecords scored, int leastCell, boolean mainOnly) {
     return new RecordScores(
         switch (scored.objective()) {
-          case CLASSIFICATION -> ofClasses(scored, leastCell);
+          case CLASSIFICATION -> ofClasses(scored, leastCell, mainOnly);
           case TOKEN_CLASSIFICATION, MULTI_LABEL ->
               Map.of(ComparedScore.F1, scored.parts(Metric.F1));
           case REGRESSION -> Map.of(ComparedScore.RMSE, scored.parts(Metric.RMSE));
@@ -34,22 +36,28 @@ record RecordScores(Map<ComparedScore, List<double[]>> parts) {
   }
 
   /** The accuracy of one answer for all is the count of a class, and an AUC's sums show it too. */
-  private static Map<ComparedScore, List<double[]>> ofClasses(ScoredRecords scored, int leastCell) {
+  private static Map<ComparedScore, List<double[]>> ofClasses(
+      ScoredRecords scored, int leastCell, boolean mainOnly) {
     List<ScoredExample.Choice> all =
         scored.examples().map(ScoredExample.Choice.class::cast).toList();
-    boolean hasSmallClass =
+    LongSummaryStatistics classes =
         all.stream()
             .collect(Collectors.groupingBy(ScoredExample.Choice::label, Collectors.counting()))
             .values()
             .stream()
-            .anyMatch(count -> count < leastCell);
+            .collect(Collectors.summarizingLong(count -> count));
+    boolean hasAuc =
+        all.getFirst().probabilities().length == 2
+            && classes.getMin() >= leastCell
+            && (!mainOnly || RareClass.beside((double) classes.getMax() / all.size()))
+            && scored.canCompare(Metric.AUC);
     Map<ComparedScore, List<double[]>> parts = new EnumMap<>(ComparedScore.class);
-    if (leastCell == 1 || all.stream().map(ScoredExample.Choice::answer).distinct().count() > 1) {
+    if (!(mainOnly && hasAuc)
+        && (leastCell == 1
+            || all.stream().map(ScoredExample.Choice::answer).distinct().count() > 1)) {
       parts.put(ComparedScore.ACCURACY, scored.parts(Metric.ACCURACY));
     }
-    if (all.getFirst().probabilities().length == 2
-        && !hasSmallClass
-        && scored.canCompare(Metric.AUC)) {
+    if (hasAuc) {
       parts.put(ComparedScore.AUC, scored.parts(Metric.AUC));
     }
     return parts;

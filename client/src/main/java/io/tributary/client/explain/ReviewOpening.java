@@ -147,11 +147,22 @@ public final class ReviewOpening {
     return "If a person withdraws and such a job runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
   }
 
+  private static String described(ModelToCompare model) {
+    if (model.fittedBytes() != null) {
+      return model.name() + " (trees or a regression; its preset only stands for its columns)";
+    }
+    return model.model().base() == null || model.weights().isEmpty()
+        ? model.name()
+        : model.name() + " (fine-tuned from " + OneLine.of(model.model().base().name()) + ")";
+  }
+
   private static List<String> ofComparison(JobSpec job) {
     return List.of(
         "The job trains nothing. It scores these models here: %s."
             .formatted(
-                job.compare().stream().map(ModelToCompare::name).collect(Collectors.joining(", "))),
+                job.compare().stream()
+                    .map(ReviewOpening::described)
+                    .collect(Collectors.joining(", "))),
         ComparisonJob.scoresAll(job)
             ? "It scores all of this site's records."
             : "It scores all of this site's records, or only the validation set if a model was trained on them.",

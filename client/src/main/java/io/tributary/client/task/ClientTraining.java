@@ -492,7 +492,11 @@ public final class ClientTraining {
 
   private ComparisonCounts compare(JobSpec job, TaskControl control) {
     control.progress(0, 0);
-    ComparisonTask task = new ComparisonTask(job, training -> hasRead(training, job));
+    ComparisonTask task =
+        new ComparisonTask(
+            job,
+            training -> hasRead(training, job),
+            ClearScores.areAll(job, datasets.policyFor(job)));
     return DataChecks.discreetly(
         job,
         datasets.policyFor(job),

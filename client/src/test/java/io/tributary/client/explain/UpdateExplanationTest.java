@@ -130,7 +130,8 @@ final class UpdateExplanationTest {
                     "main_score.measure",
                     "main_score.value",
                     "masked_scores.site_key",
-                    "masked_scores.upload")));
+                    "masked_scores.upload",
+                    "comparison_json")));
     assertThat(explanation.text())
         .contains(
             "update.total_bytes, update.chunk_bytes, update.chunk_digests, weight, metrics",

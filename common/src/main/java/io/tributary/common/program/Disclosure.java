@@ -73,7 +73,7 @@ public enum Disclosure {
   ROLL_CALL(
       "For a table with privacy.least-cell, a site without a steward also tells its own scores, if it would take the same job without secure aggregation. Whether it requires anything, and whether it withholds scores, leaves in a masked sum."),
   COMPARISON(
-      "A comparison sends, for each model, the sums behind its scores and their intervals, such as how many records it and the first model both get right. Each is over at least policy.least-cell records, without noise or secure aggregation. It also sends how many of them a model may have been trained on.");
+      "A comparison sends, for each model, the sums behind its scores and their intervals, such as how many records it and the first model both get right. Each is over at least policy.least-cell records, without noise or secure aggregation. A site that requires secure aggregation gives a classifier only its main score. It also sends how many of them a model may have been trained on.");
 
   private final String text;
 

@@ -101,7 +101,7 @@ class JobSpecTest {
           seed: 7                 | local.steps: 3           | unknown key local.steps: a dot stands for a group, so the key is written as local: {steps: ...}
           seed: 7                 | training: {lr: 1}        | unknown key training: the key is local, at the top level
           preset: shakespeare-tiny | name: gpt2              | width, from
-          seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, analysis, data
+          seed: 7                 | zebra: 7                 | unknown key zebra: known keys here are aggregation, algorithm, analysis, compare
           """)
   void refusesWithKeyValueBoundAndAdvice(String good, String bad, String message) {
     // Flow style stands in for the whole value of the model group.

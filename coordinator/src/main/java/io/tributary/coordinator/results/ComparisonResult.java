@@ -1,6 +1,7 @@
 package io.tributary.coordinator.results;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.ModelToCompare;
 import io.tributary.common.model.KebabCase;
@@ -12,6 +13,7 @@ import io.tributary.common.scores.PairedSums;
 import io.tributary.coordinator.job.RoundRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -41,6 +44,7 @@ public record ComparisonResult(
     Map<String, String> missingSites) {
   public static final String KEY = "modelComparison";
   private static final String WORSE = "worse";
+  private static final String UNFAIR = "unfair";
   private static final String ALL = "all sites";
   private static final List<String> CSV_HEADS =
       List.of(
@@ -60,8 +64,9 @@ public record ComparisonResult(
    *
    * @param site null for the total of the sites that have this score
    * @param records that the score is over
-   * @param verdict {@code better}, {@code worse} or {@code within chance}. The first model has no
-   *     verdict and no difference
+   * @param verdict {@code better}, {@code worse}, {@code within chance}, or {@code unfair} if the
+   *     model that is ahead may have been trained on these records. The first model has no verdict
+   *     and no difference
    */
   @JsonInclude(JsonInclude.Include.ALWAYS)
   public record Row(
@@ -78,8 +83,17 @@ public record ComparisonResult(
   /** A model may have been trained on so many of the records that a site has scored. */
   public record Overlap(String site, String model, long records, long of) {}
 
-  /** Takes the answers to a comparison's evaluation, and why further sites were not asked. */
-  public static ComparisonResult of(
+  /** Takes a comparison's records, and why further sites were not asked. */
+  public static Optional<ComparisonResult> of(
+      JobSpec job, List<RoundRecord> records, Map<String, String> absent) {
+    return records.stream()
+        .map(RoundRecord::heldOut)
+        .filter(answers -> answers != null && answers.loss() != null)
+        .findFirst()
+        .map(answers -> ofAnswers(job, answers.sites(), absent));
+  }
+
+  private static ComparisonResult ofAnswers(
       JobSpec job, List<RoundRecord.SiteLoss> answers, Map<String, String> absent) {
     List<String> models = job.compare().stream().map(ModelToCompare::name).toList();
     SortedMap<String, ComparisonCounts> sites = new TreeMap<>();
@@ -98,8 +112,16 @@ public record ComparisonResult(
       sites.forEach((site, counts) -> scored.compute(site, (_, _) -> counts.scores().get(score)));
       scored.values().stream()
           .reduce(ComparisonResult::plus)
-          .ifPresent(total -> rows.addAll(rows(score, null, models, total)));
-      scored.forEach((site, sums) -> rows.addAll(rows(score, site, models, sums)));
+          .ifPresent(total ->
+              rows.addAll(
+                  rows(
+                      score,
+                      null,
+                      models,
+                      total,
+                      flattered(job, scored.keySet().stream().map(sites::get).toList()))));
+      scored.forEach((site, sums) ->
+          rows.addAll(rows(score, site, models, sums, flattered(job, List.of(sites.get(site))))));
     }
     List<Overlap> overlaps = new ArrayList<>();
     sites.forEach((site, counts) ->
@@ -119,12 +141,23 @@ public record ComparisonResult(
         missing);
   }
 
+  /** Whoever asks for all records has chosen to judge a model on its training set too. */
+  private static IntPredicate flattered(JobSpec job, List<ComparisonCounts> sites) {
+    return model ->
+        !ComparisonJob.scoresAll(job)
+            && sites.stream().anyMatch(site -> site.trainedOn().get(model) > 0);
+  }
+
   private static List<PairedSums> plus(List<PairedSums> one, List<PairedSums> other) {
     return IntStream.range(0, one.size()).mapToObj(i -> one.get(i).plus(other.get(i))).toList();
   }
 
   private static List<Row> rows(
-      ComparedScore score, @Nullable String site, List<String> models, List<PairedSums> sums) {
+      ComparedScore score,
+      @Nullable String site,
+      List<String> models,
+      List<PairedSums> sums,
+      IntPredicate flattered) {
     List<Row> rows = new ArrayList<>();
     for (int i = 0; i < models.size(); i++) {
       PairedSums.Estimate own = sums.get(i).score(score);
@@ -139,17 +172,19 @@ public record ComparisonResult(
               own.interval(),
               change == null ? null : change.value(),
               change == null ? null : change.interval(),
-              change == null ? null : verdict(score, change)));
+              change == null ? null : verdict(score, change, i, flattered)));
     }
     return rows;
   }
 
-  private static String verdict(ComparedScore score, PairedSums.Estimate change) {
+  private static String verdict(
+      ComparedScore score, PairedSums.Estimate change, int model, IntPredicate flattered) {
     Interval interval = change.interval();
     if (interval == null || (interval.lower() <= 0 && interval.upper() >= 0)) {
       return "within chance";
     }
-    return (change.value() < 0) == score.lowerIsBetter() ? "better" : WORSE;
+    boolean isAhead = (change.value() < 0) == score.lowerIsBetter();
+    return flattered.test(isAhead ? model : 0) ? UNFAIR : isAhead ? "better" : WORSE;
   }
 
   private List<Row> rowsOf(ComparedScore score) {
@@ -160,22 +195,29 @@ public record ComparisonResult(
     return Arrays.stream(ComparedScore.values()).filter(each -> !rowsOf(each).isEmpty()).toList();
   }
 
-  /** Says how each model does beside the first at all sites, by the main score. */
+  /**
+   * Says how each model does beside the first at all sites, by the first score that most sites
+   * have.
+   */
   public List<String> findings() {
     return scores().stream()
+        .sorted(Comparator.comparing(score -> -sitesOf(rowsOf(score)).size()))
         .limit(1)
         .flatMap(score ->
             rowsOf(score).stream()
                 .filter(row -> row.site == null && row.verdict != null)
                 .map(row ->
-                    "By %s, %s is %s %s %s: %s."
-                        .formatted(
-                            score.title(),
-                            row.model,
-                            row.verdict,
-                            row.verdict.contains(" ") ? "of" : "than",
-                            models.getFirst(),
-                            signed(row))))
+                    row.verdict.equals(UNFAIR)
+                        ? "%s and %s cannot be judged on these records, because the one that is ahead may have been trained on them: name a test set by dataset."
+                            .formatted(models.getFirst(), row.model)
+                        : "By %s, %s is %s %s %s: %s."
+                            .formatted(
+                                score.title(),
+                                row.model,
+                                row.verdict,
+                                row.verdict.contains(" ") ? "of" : "than",
+                                models.getFirst(),
+                                signed(row))))
         .toList();
   }
 
@@ -215,7 +257,7 @@ public record ComparisonResult(
     List<String> notes = new ArrayList<>();
     if (!validationSets.isEmpty()) {
       notes.add(
-          "Only the validation set was scored at %s, because a model was trained on the other records."
+          "Only the validation set was scored at %s, because one of the models was trained on the other records."
               .formatted(String.join(", ", validationSets)));
     }
     List<String> all = sitesOf(rows);
@@ -224,7 +266,7 @@ public record ComparisonResult(
       without.removeAll(sitesOf(rowsOf(score)));
       if (!without.isEmpty()) {
         notes.add(
-            "The total of %s lacks %s, where that score would be over too few records, or show a class's count."
+            "The total of %s lacks %s, which withheld it: it would be over too few records, or the site tells only its main score."
                 .formatted(score.title(), String.join(", ", without)));
       }
     }

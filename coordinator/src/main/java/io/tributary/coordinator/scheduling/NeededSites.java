@@ -169,6 +169,8 @@ final class NeededSites {
                 listed(attendance, site -> answers.of(site).kind() == AnswerRow.Kind.UNDECIDED));
     if (!job.spec().namedSites().isEmpty()) {
       return undecided.map(who -> who.then(". The job names these sites"));
+    } else if (job.spec().compare() != null) {
+      return undecided.map(who -> who.then(". A comparison has no later round to join"));
     }
     return undecided
         .filter(any -> lacking.isEmpty() && !new JobClasses(job.spec()).names().isEmpty())

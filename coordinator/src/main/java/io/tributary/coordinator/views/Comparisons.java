@@ -42,13 +42,8 @@ public record Comparisons(Ledger ledger, Path home) {
   public Optional<ComparisonResult> of(JobRow row, JobView view, List<RoundRecord> records) {
     JobSpec job = row.spec();
     if (job.compare() != null) {
-      return records.stream()
-          .map(RoundRecord::heldOut)
-          .filter(answers -> answers != null && answers.loss() != null)
-          .findFirst()
-          .map(answers ->
-              ComparisonResult.of(
-                  job, answers.sites(), Objects.requireNonNullElse(view.missingSites(), Map.of())));
+      return ComparisonResult.of(
+          job, records, Objects.requireNonNullElse(view.missingSites(), Map.of()));
     } else if (job.compareAfter() == null) {
       return Optional.empty();
     }

@@ -106,12 +106,17 @@ public final class ComparisonFile {
             .flatMap(all -> all.jobs().stream().filter(each -> each.job().equals(name)).findFirst())
             .orElseThrow(() ->
                 UserErrorException.usage(
-                    "%s is no directory, %sno name on the Hugging Face hub: write OWNER/MODEL, or the path of a model"
-                        .formatted(OneLine.of(name), jobs == null ? "and " : "no job, and ")));
+                    "%s is no directory, %sno name on the Hugging Face hub: write OWNER/MODEL, %sor the path of a model"
+                        .formatted(
+                            OneLine.of(name),
+                            jobs == null ? "and " : "no job, and ",
+                            jobs == null ? "" : "a job of `tributary job list`, ")));
     Require.that(
-        JobViews.state(job) == ShownState.COMPLETED && !jobs.spec(name).hasNoModel(),
-        "job %s has no finished model: name a job that has trained one, and has completed"
-            .formatted(name));
+        !jobs.spec(name).hasNoModel(), "job " + name + " has no model: name a job that trains one");
+    Require.that(
+        JobViews.state(job) == ShownState.COMPLETED,
+        "job %s is %s: compare it once it has completed, or name the directory of `tributary job fetch`"
+            .formatted(name, JobViews.stateName(job)));
     if (job.modelDirectory() != null
         && new ModelDirectory(Path.of(job.modelDirectory())).describes(job.modelDigest())) {
       return inDirectory(name, Path.of(job.modelDirectory()), Optional.of(jobs));

@@ -279,7 +279,9 @@ public final class OutDirectory {
       differences.add(
           name.equals(TEXTS)
               ? "the texts are not the same, or the table is not"
-              : name + " is " + said(wanted) + " but was " + said(found) + " there");
+              : wanted.isContainerNode() || found.isContainerNode()
+                  ? name + " is not the same"
+                  : name + " is " + said(wanted) + " but was " + said(found) + " there");
     }
   }
 
