@@ -59,8 +59,8 @@ public final class GenerationPredictor implements Predictor<String, Prediction> 
   }
 
   public GenerationPredictor(AskedModel model, boolean chats, int maxTokens) {
-    GenerationSettings checked = greedy(maxTokens); // before a model is opened
-    this(new LanguageModel(model), chats, checked.maxTokens());
+    var unusedChecked = greedy(maxTokens); // before a model is opened
+    this(new LanguageModel(model), chats, maxTokens);
   }
 
   /** Takes a model that is open, and closes it with this. */

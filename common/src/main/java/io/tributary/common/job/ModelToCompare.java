@@ -100,6 +100,7 @@ public record ModelToCompare(
 
   /** Only a program that can open models resolves the short form. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  @SuppressWarnings("DoNotCallSuggester") // Jackson calls it
   static ModelToCompare named(String name) {
     throw new IllegalArgumentException(
         "compare has the name %s, which only `tributary job submit`, `job check` and `simulate` look up: use one of these, or name the submitted job"

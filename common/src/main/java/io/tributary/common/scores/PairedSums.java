@@ -120,7 +120,7 @@ public record PairedSums(@JsonValue List<Double> products) {
     return new Estimate(
         value,
         score.isShare()
-            ? Interval.ofClusters(value, variance(score, 0), records(), denominator(OWN))
+            ? Interval.ofClusters(value, variance(score, 0), (double) records(), denominator(OWN))
             : student(score, value, variance(score, 0), 0));
   }
 

@@ -194,7 +194,8 @@ public final class AdminServer implements StudySubject, AutoCloseable {
             .ledger()
             .job(job.runId())
             .map(row -> views.details(row, job, status))
-            .orElseGet(() -> new JobDetails(job, status, List.of(), List.of(), null, List.of(), null));
+            .orElseGet(
+                () -> new JobDetails(job, status, List.of(), List.of(), null, List.of(), null));
     return sheets
         .computeIfAbsent(key, any -> newSheet.apply(job.job()))
         .live(

@@ -11,6 +11,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -80,7 +81,7 @@ public final class SharedRecords {
 
   /** A record's side follows from its content or its person, so others may come and go. */
   private BitSet heldOut(ModelToCompare model, Training training) {
-    int[] own = usable.get(model);
+    int[] own = Objects.requireNonNull(usable.get(model));
     Dataset read =
         Datasets.atSite(
             model.job(job.name(), job.dataset(), training), select(dataset(model, all), own));
