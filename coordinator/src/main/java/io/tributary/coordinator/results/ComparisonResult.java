@@ -19,7 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -96,7 +95,7 @@ public record ComparisonResult(
   private static ComparisonResult ofAnswers(
       JobSpec job, List<RoundRecord.SiteLoss> answers, Map<String, String> absent) {
     List<String> models = job.compare().stream().map(ModelToCompare::name).toList();
-    SortedMap<String, ComparisonCounts> sites = new TreeMap<>();
+    Map<String, ComparisonCounts> sites = new TreeMap<>();
     Map<String, String> missing = new TreeMap<>(absent);
     for (RoundRecord.SiteLoss answer : answers) {
       if (answer.comparison() == null) {
@@ -108,7 +107,7 @@ public record ComparisonResult(
     missing.keySet().removeAll(sites.keySet());
     List<Row> rows = new ArrayList<>();
     for (ComparedScore score : ComparedScore.values()) {
-      SortedMap<String, List<PairedSums>> scored = new TreeMap<>();
+      Map<String, List<PairedSums>> scored = new TreeMap<>();
       sites.forEach((site, counts) -> scored.compute(site, (_, _) -> counts.scores().get(score)));
       scored.values().stream()
           .reduce(ComparisonResult::plus)
@@ -201,7 +200,7 @@ public record ComparisonResult(
    */
   public List<String> findings() {
     return scores().stream()
-        .sorted(Comparator.comparing(score -> -sitesOf(rowsOf(score)).size()))
+        .sorted(Comparator.comparingInt(score -> -sitesOf(rowsOf(score)).size()))
         .limit(1)
         .flatMap(score ->
             rowsOf(score).stream()

@@ -37,6 +37,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -112,7 +113,8 @@ public final class ComparisonFile {
                             jobs == null ? "and " : "no job, and ",
                             jobs == null ? "" : "a job of `tributary job list`, ")));
     Require.that(
-        !jobs.spec(name).hasNoModel(), "job " + name + " has no model: name a job that trains one");
+        !Objects.requireNonNull(jobs).spec(name).hasNoModel(),
+        "job " + name + " has no model: name a job that trains one");
     Require.that(
         JobViews.state(job) == ShownState.COMPLETED,
         "job %s is %s: compare it once it has completed, or name the directory of `tributary job fetch`"

@@ -47,7 +47,7 @@ public record SimulatedComparison(SimulatedData data) implements SimulatedData {
                 training.threadsPerWorker());
     return Simulation.run(
         new SimulationOptions(
-            keys.resolve(sites::size).job(),
+            keys.resolve(() -> sites.size()).job(),
             new SimulatedData.Given(sites),
             training.dataName(),
             sites.size(),
