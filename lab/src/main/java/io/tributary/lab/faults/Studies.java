@@ -1,6 +1,8 @@
 package io.tributary.lab.faults;
 
 import io.tributary.client.train.TaskRefusedException;
+import io.tributary.common.algorithm.AggregationRules;
+import io.tributary.common.algorithm.CoordinateMedian;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.RoundRules;
@@ -90,7 +92,11 @@ final class Studies {
             .toList();
     return List.of(
         schedule.job(),
-        job(MISTYPED, schedule.sites()),
+        // A job that can be masked waits for a site that has never connected, which may require it.
+        Kinds.with(
+            job(MISTYPED, schedule.sites()),
+            "aggregation",
+            new AggregationRules(new CoordinateMedian())),
         Kinds.with(job(SECOND, staying.size()), "sites", staying));
   }
 
