@@ -81,12 +81,21 @@ public record StatedJob(
   public static StatedJob parse(byte[] yaml, String source) {
     // The reader of the text names the line of an error.
     JobSpec asText =
-        UnresolvedJob.of(yaml, source).isPresent()
+        UnresolvedJob.of(yaml, source).isPresent() || comparisonIn(yaml, source).isPresent()
             ? null
             : ConfigReader.readYamlText(yaml, JobSpec.class, source);
     StatedJob stated = of((ObjectNode) YamlTree.read(yaml, source, JobSpec.class), source);
     // A tree loses the spelling of a bare name such as 007 where a group of keys may stand too.
     return asText == null || stated.gives(asText) ? stated : copyOf(asText);
+  }
+
+  /** Returns the keys of a file that has a list under {@code compare}. */
+  public static Optional<ObjectNode> comparisonIn(byte[] yaml, String source) {
+    return new String(yaml, StandardCharsets.UTF_8).contains(ComparisonJob.KEY)
+            && YamlTree.read(yaml, source, JobSpec.class) instanceof ObjectNode keys
+            && keys.path(ComparisonJob.KEY).isArray()
+        ? Optional.of(keys)
+        : Optional.empty();
   }
 
   boolean gives(JobSpec job) {

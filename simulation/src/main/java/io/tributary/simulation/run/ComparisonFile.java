@@ -9,7 +9,6 @@ import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
-import io.tributary.common.config.YamlTree;
 import io.tributary.common.history.ModelHistory;
 import io.tributary.common.history.Origin;
 import io.tributary.common.history.TrainingJob;
@@ -34,7 +33,6 @@ import io.tributary.coordinator.views.JobReader;
 import io.tributary.coordinator.views.JobViews;
 import io.tributary.training.jobs.StatedJobs;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -63,13 +61,11 @@ public final class ComparisonFile {
 
   /** Reads the file of any job. */
   public static StatedJob read(Path file, @Nullable Supplier<JobReader> coordinator) {
-    byte[] yaml = ConfigReader.bytesOf(file);
-    return new String(yaml, StandardCharsets.UTF_8).contains(ComparisonJob.KEY)
-            && YamlTree.read(yaml, file.toString(), JobSpec.class) instanceof ObjectNode keys
-            && keys.path(ComparisonJob.KEY).isArray()
-        ? new ComparisonFile(file.toAbsolutePath().resolveSibling(""), coordinator)
-            .resolve(keys, file.toString())
-        : StatedJobs.read(file);
+    return StatedJob.comparisonIn(ConfigReader.bytesOf(file), file.toString())
+        .map(keys ->
+            new ComparisonFile(file.toAbsolutePath().resolveSibling(""), coordinator)
+                .resolve(keys, file.toString()))
+        .orElseGet(() -> StatedJobs.read(file));
   }
 
   /** Takes keys whose {@code compare} is a list. */
