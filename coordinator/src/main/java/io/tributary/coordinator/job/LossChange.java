@@ -123,9 +123,12 @@ record LossChange(JobSpec job, List<Pair> sites) {
     return sites.stream().anyMatch(site -> right(site.later) > 0) ? answerChange() : Double.NaN;
   }
 
-  /** Too high a rate can cost every right answer while the loss still falls. */
+  /**
+   * Too high a rate can cost every right answer while the loss still falls. Class weights give up
+   * accuracy on purpose.
+   */
   boolean lostAnswers() {
-    return answerChange() < -3;
+    return job.local().classWeights() == null && answerChange() < -3;
   }
 
   private double answerChange() {
