@@ -156,7 +156,10 @@ class ComparedModelsTest {
     assertThat(accuracy.path("verdict").asText()).isEqualTo("better");
     assertThat(rows(run, "all", "guess")).allMatch(row -> row.path("difference").isNull());
     assertThat(here.run(0, SIMULATE + "~compare.yaml --policy none --data ~sites --out ~run"))
-        .contains("By AUC, aged is better than guess: +0.", "guess may look too good")
+        .contains(
+            "The total of AUC lacks c",
+            "By accuracy, aged is better than guess: +0.",
+            "guess may look too good")
         .doesNotContain("aged may look too good", "loss");
     assertThat(here.directory().resolve("run/report.html"))
         .content()
