@@ -1,6 +1,7 @@
 package io.tributary.common.scores;
 
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** A 95 % confidence interval. */
 public record Interval(double lower, double upper) {
@@ -23,6 +24,26 @@ public record Interval(double lower, double upper) {
   public static Interval ofClusters(double share, double variance, double records, double answers) {
     double effective = variance == 0 ? records : share * (1 - share) / variance;
     return wilson(share, Math.clamp(effective, records, Math.max(records, answers)));
+  }
+
+  /**
+   * Writes a value with its interval, if it has one.
+   *
+   * @param start of a number's format: {@code %.}, or {@code %+.} for a difference
+   */
+  public static String text(String start, double value, @Nullable Interval interval) {
+    double size = interval == null ? Math.abs(value) : interval.upper() - interval.lower();
+    // A narrow interval gets more decimals, so that its ends differ.
+    int decimals = size == 0 ? 3 : (int) Math.max(3, Math.min(9, 1 - Math.floor(Math.log10(size))));
+    String number = start + decimals + "f";
+    return interval == null
+        ? String.format(Locale.ROOT, number, value)
+        : String.format(
+            Locale.ROOT,
+            number + " (" + number + " to " + number + ")",
+            value,
+            interval.lower(),
+            interval.upper());
   }
 
   /** The normal interval. */

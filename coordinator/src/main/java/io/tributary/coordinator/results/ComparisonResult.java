@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -280,18 +279,7 @@ public record ComparisonResult(
   }
 
   private static String signed(Row row) {
-    return shown("%+.3f", Objects.requireNonNull(row.difference), row.differenceInterval);
-  }
-
-  private static String shown(String number, double value, @Nullable Interval interval) {
-    return interval == null
-        ? String.format(Locale.ROOT, number, value)
-        : String.format(
-            Locale.ROOT,
-            number + " (" + number + " to " + number + ")",
-            value,
-            interval.lower(),
-            interval.upper());
+    return Interval.text("%+.", Objects.requireNonNull(row.difference), row.differenceInterval);
   }
 
   /** Returns a table for each score, and how to read them. */
@@ -328,7 +316,7 @@ public record ComparisonResult(
         Objects.toString(row.site, ALL),
         row.records,
         row.model,
-        shown("%.3f", row.value, row.interval),
+        Interval.text("%.", row.value, row.interval),
         row.difference == null ? null : signed(row),
         row.verdict);
   }

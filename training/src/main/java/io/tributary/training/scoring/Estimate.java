@@ -1,7 +1,6 @@
 package io.tributary.training.scoring;
 
 import io.tributary.common.scores.Interval;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -21,18 +20,7 @@ public record Estimate(double value, @Nullable Interval interval) {
   }
 
   private String text(String start) {
-    double size = interval == null ? Math.abs(value) : interval.upper() - interval.lower();
-    // A narrow interval gets more decimals, so that its ends differ.
-    int decimals = size == 0 ? 3 : (int) Math.max(3, Math.min(9, 1 - Math.floor(Math.log10(size))));
-    String number = start + decimals + "f";
-    return interval == null
-        ? String.format(Locale.ROOT, number, value)
-        : String.format(
-            Locale.ROOT,
-            number + " (" + number + " to " + number + ")",
-            value,
-            interval.lower(),
-            interval.upper());
+    return Interval.text(start, value, interval);
   }
 
   /** As a difference is shown. */
