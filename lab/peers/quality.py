@@ -169,9 +169,9 @@ class Row:
         ours = self.federated()
         if not ours:
             return "not measured"
-        examples = round(statistics.mean(run["examples"] for run in ours))
+        examples = self.options.peft_examples or round(statistics.mean(run["examples"] for run in ours))
         rates = [factor * ours[0]["rates"]["learning-rate"] for factor in PEFT_FACTORS]
-        runs = {rate: (f"{self.ours}/peft-at-{rate:.2g}", partial(self.pooled_language_model, examples, rate)) for rate in rates}
+        runs = {rate: (f"{self.ours}/peft-on-{examples}-at-{rate:.2g}", partial(self.pooled_language_model, examples, rate)) for rate in rates}
         found = {rate: [each["validation"] for each in self.results(*run)] for rate, run in runs.items()}
         if not all(found.values()):
             return "not measured"
@@ -300,6 +300,7 @@ def main() -> None:
     parser.add_argument("--epsilons", type=float, nargs="+", default=[], help="measure private jobs, such as at 8 3 1")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 2, 3])
     parser.add_argument("--job", type=json.loads, default={}, help="keys to lay over each draft, as JSON; null removes one")
+    parser.add_argument("--peft-examples", type=int, help="how many examples a pooled language model reads; by default, as many as ours")
     parser.add_argument("--precision", default="auto", help="as simulate's; the peers and the scores stay in float32")
     parser.add_argument("--validation", action="store_true", help="show validation scores in place of test scores, to choose settings")
     parser.add_argument("--cached", action="store_true", help="measure nothing, and show what --work has")

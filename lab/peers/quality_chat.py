@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+from peft_dialogues import DialogueModel
 from peft_model import IGNORED, Example, Model
 from peft_tasks import Chat, Scores
 
@@ -53,6 +54,9 @@ class ToolCalls(Chat):
     """Dialogues in OpenAI's format. Each family writes calls in its own way, so `tributary predict` generates and parses them."""
 
     score_name = "right calls"
+
+    def model(self, name: str, classes: int = 0, *, lora: bool, seed: int = 0) -> Model:
+        return DialogueModel(name, self.head, lora=lora, seed=seed)
 
     def messages(self, record: str) -> list[dict[str, Any]]:
         """As chat templates take them: arguments are an object, and every message has a text."""
