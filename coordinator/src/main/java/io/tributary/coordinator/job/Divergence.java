@@ -3,6 +3,7 @@ package io.tributary.coordinator.job;
 import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.measures.Measure;
 import io.tributary.common.program.Retreat;
 import io.tributary.common.program.Trait;
 import io.tributary.coordinator.job.LossChange.Rise;
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * docs/design/divergence.md.
  *
  * <p>Training and validation losses come in turn. A job has diverged if two in a row are far above
- * the best model's, and above the initial one's, at most sites. Overfitting and unlike sites raise
- * only the validation loss, and an unlucky batch only the training loss.
+ * the best model's, and have lost half of its gain, at most sites. Overfitting and unlike sites
+ * raise only the validation loss, and an unlucky batch only the training loss.
  */
 @NullMarked
 final class Divergence {
@@ -128,10 +129,15 @@ final class Divergence {
     Map<String, Double> losses = losses(scored);
     return examples >= LossChange.MIN_EXAMPLES
         && areHigh(losses, examples)
-        && scored.loss() > first.loss() + LossChange.noise(job, losses.size(), examples);
+        // The best of several noisy losses is too low to go by.
+        && (!Measure.isNoisy(job)
+            || scored.loss() > first.loss() + LossChange.noise(job, losses.size(), examples));
   }
 
-  /** Whether most losses are far above the good model's, and above the initial one's too. */
+  /**
+   * Whether most losses are far above the good model's, and nearer to the initial one's. A base
+   * that does not know the answers' form starts so high that a ruined model may stay below it.
+   */
   private boolean areHigh(Map<String, Double> losses, long examples) {
     ToDoubleFunction<String> first = levels(initialLosses);
     ToDoubleFunction<String> best = levels(goodLosses);
@@ -139,7 +145,8 @@ final class Divergence {
         losses,
         site ->
             Math.max(
-                first.applyAsDouble(site), Rise.FAR.above(best.applyAsDouble(site), examples)));
+                (first.applyAsDouble(site) + best.applyAsDouble(site)) / 2,
+                Rise.FAR.above(best.applyAsDouble(site), examples)));
   }
 
   private static boolean mostExceed(Map<String, Double> losses, ToDoubleFunction<String> bound) {

@@ -113,7 +113,8 @@ public record RoundRecord(
           ? verdict.text() + losses + ". Check the labels, or lower local.learning-rate"
           : keptRound == null
               ? null
-              : "the last model was clearly worse, so it kept that of round " + keptRound + losses;
+              : "the last model was clearly worse, so it kept that of round %d%s. Fewer rounds or a lower local.learning-rate may do better"
+                  .formatted(keptRound, losses);
     }
   }
 

@@ -133,6 +133,29 @@ class DivergenceTest {
     assertThat(run.takenBack).containsExactly(3);
   }
 
+  /** The losses of Pythia-70M at ten times its rate, which its unlike sites seldom all exceed. */
+  @Test
+  void aModelThatHasLostHalfOfItsGainGoesBackThoughItBeatsTheBase() {
+    Run run =
+        new Run(20, "")
+            .then(over(21, 7.12, 7.21, 5.62))
+            .then(at(5.41, 4.56, 5.0), over(21, 2.98, 2.24, 0.32))
+            .then(at(5.45, 3.88, 4.23), over(21, 2.62, 0.42, 0.28))
+            .then(at(4.36, 5.08, 2.36), over(21, 3.07, 6.14, 4.03))
+            .then(at(8.26, 7.35, 11.42), over(21, 2.62, 0.42, 0.28));
+
+    assertThat(run.takenBack).containsExactly(4);
+  }
+
+  @Test
+  void aModelThatKeepsMostOfItsGainGoesOn() {
+    Run run = new Run(9, "").then(at(7, 7, 7)).then(at(1, 1, 1), at(0.1, 0.1, 0.1));
+
+    run.then(at(3, 3, 3), at(3, 3, 3)).then(at(3, 3, 3), at(3, 3, 3));
+
+    assertThat(run.takenBack).isEmpty();
+  }
+
   @Test
   void overfittingIsNoDivergence() {
     Run run = new Run(30, "").then(at(1, 1, 1));
