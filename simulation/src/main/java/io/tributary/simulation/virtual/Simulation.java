@@ -25,6 +25,7 @@ import io.tributary.common.program.PrivateOutlook;
 import io.tributary.common.receipts.CertifiedVerifier;
 import io.tributary.common.receipts.Ed25519ReceiptSigner;
 import io.tributary.common.receipts.LogEntry;
+import io.tributary.common.runtime.ResidentMemory;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.store.CrashPoint;
@@ -360,6 +361,17 @@ public final class Simulation {
     return custom.map(functions -> functions::test);
   }
 
+  /** PyTorch, and a user's own trainer, hold the model in a child process. */
+  private static Long withChildren(Long ownPeakBytes) {
+    return ownPeakBytes == null
+        ? null
+        : ownPeakBytes
+            + ProcessHandle.current()
+                .descendants()
+                .mapToLong(child -> ResidentMemory.peakBytes(child.pid()))
+                .sum();
+  }
+
   private SimulationResult play(
       CoordinatorCore core, Time time, VirtualFleet fleet, WorkerPool workers) {
     core.start();
@@ -383,7 +395,7 @@ public final class Simulation {
       return result(
           ShownState.of(summary.outcome()),
           summary.reason(),
-          summary.peakResidentBytes(),
+          withChildren(summary.peakResidentBytes()),
           driver.map(ClusterDriver::trainingNanos).orElseGet(workers::trainingNanos));
     } catch (CompletionException e) {
       throw failure(e.getCause());

@@ -28,7 +28,7 @@ import java.util.List;
  * @param wallSeconds of this process, from its first to its last event
  * @param trainingSeconds inside trainers, over all workers
  * @param overheadRatio wallSeconds / (trainingSeconds / workers); absent when nothing was trained
- * @param peakResidentBytes of this process; absent where the system does not tell
+ * @param peakResidentBytes of this process and its children; absent where the system does not tell
  * @param out the directory with everything
  * @param lines every attempt
  * @param scores of the finished model; absent if it has none
