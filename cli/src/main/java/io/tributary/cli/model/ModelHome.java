@@ -45,8 +45,9 @@ public final class ModelHome {
         .ifPresent(job ->
             err.printf(
                 Locale.ROOT,
-                "warning: job %s has not completed, so this is its model after round %d of %d%n",
+                "warning: job %s has not completed (%s), so this is its model after round %d of %d%n",
                 OneLine.of(job.job()),
+                OneLine.of(job.state() + (job.reason() == null ? "" : ": " + job.reason()), 400),
                 description.round(),
                 job.rounds()));
   }

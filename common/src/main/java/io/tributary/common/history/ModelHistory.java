@@ -70,14 +70,20 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
   }
 
   /**
-   * Names the withdrawals of its sites, and the classes that the model has not learned or was not
-   * scored on.
+   * Names a last job that failed to help, the withdrawals of its sites, and the classes that the
+   * model has not learned or was not scored on.
    */
   public List<String> warnings() {
-    return Stream.concat(
+    return Stream.of(
+            lastJob()
+                .map(TrainingJob::evaluation)
+                .filter(scored -> scored.verdict() == Verdict.WORSE)
+                .map(scored -> "The model's last job failed: " + scored.verdict().text() + ".")
+                .stream(),
             withdrawalWarnings().stream(),
             lastJob().map(TrainingJob::classes).stream()
                 .flatMap(classes -> classes.sentences().stream()))
+        .flatMap(lines -> lines)
         .toList();
   }
 
