@@ -51,8 +51,11 @@ class RuinedJobTest {
     String simulated = here.run(1, SIMULATE);
     String waited = here.run(1, "job wait" + OF_JOB);
     String fetched = here.run(0, "job fetch" + OF_JOB + " --out ~fetched");
+    String shown = here.run(0, "model show --model ~run");
+    String exported = here.run(0, "model export --model ~run --format tributary --out ~exported");
+    String predicted = here.run(0, "predict --model ~run --data ~sites/north.csv --out ~costs.csv");
 
-    assertThat(List.of(simulated, waited, fetched))
+    assertThat(List.of(simulated, waited, fetched, shown, exported, predicted))
         .allSatisfy(text ->
             assertThat(text)
                 .contains(Verdict.WORSE.text())
@@ -61,14 +64,29 @@ class RuinedJobTest {
     assertThat(directory.resolve("run/report.html")).content().contains(Verdict.WORSE.text());
   }
 
-  @Test
-  void theCardOfAModelHasItsJobsVerdict() throws IOException {
+  private void writeConversations() throws IOException {
     TinyChatModel.write(directory.resolve("tiny"), TinyChatModel.TEMPLATE);
     writeSites(
         ".jsonl",
         IntStream.range(0, 20)
             .mapToObj(i -> Json.of(Map.of("prompt", "p" + i, "completion", "go")) + "\n")
             .collect(Collectors.joining()));
+  }
+
+  @Test
+  void theDefaultRateIsPrintedWithItsReasonAndNothingIsTrained() throws IOException {
+    writeConversations();
+    here.write("job.yaml", "{name: job, model: {from: tiny}}");
+
+    assertThat(here.run(0, SIMULATE + " --print-config"))
+        .containsPattern("learning-rate: .* # .*base's weights")
+        .contains("cohort: 2");
+    assertThat(directory.resolve("run")).doesNotExist();
+  }
+
+  @Test
+  void theCardOfAModelHasItsJobsVerdict() throws IOException {
+    writeConversations();
     here.write(
         "job.yaml",
         "{name: job, model: {from: tiny}, rounds: 1, local: {steps: 10, batch-size: 2, learning-rate: 0.01}}");

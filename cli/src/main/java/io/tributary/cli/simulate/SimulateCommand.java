@@ -186,6 +186,11 @@ public final class SimulateCommand extends Verb {
       description = "The model directory that the job's model.initial-weights names.")
   private Path initialWeights;
 
+  @Option(
+      names = "--print-config",
+      description = "Print the job with its defaults and where each came from, and end.")
+  private boolean printConfig;
+
   @Option(names = "--stop-with-parent", hidden = true)
   private Long parent;
 
@@ -288,6 +293,12 @@ public final class SimulateCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     Require.that((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
+    if (printConfig) {
+      Require.that(job != null, "--print-config prints one job: state --job FILE");
+      out().print(new ScenarioRun(scenario(), job, new RunPrinter(err(), err())).explained());
+      out().flush();
+      return 0;
+    }
     if (parent != null) {
       ParentWatch.stopWith(parent);
     }

@@ -14,6 +14,7 @@ import io.tributary.common.model.ExternalConfig;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.stated.CachedStarts;
+import io.tributary.common.stated.ExplainedYaml;
 import io.tributary.common.stated.JobMethod;
 import io.tributary.common.stated.StatedJob;
 import io.tributary.common.stated.Submission;
@@ -113,6 +114,12 @@ public final class ScenarioRun {
     try (ScratchDirectory noRun = ScratchDirectory.create("deal")) {
       return new Shares(stated.name(), Deal.of(resolve(noRun.path(), 1, data.read(stated))));
     }
+  }
+
+  /** Returns the whole job as YAML, with where each value came from. Nothing is trained. */
+  public String explained() {
+    Submission submission = submission(keys(), data.siteCount());
+    return ExplainedYaml.of(submission.stated().orElseThrow(), submission.job());
   }
 
   /** Reads the data as running text, for a caller that runs {@link Simulation} itself. */
