@@ -78,7 +78,7 @@ public record ModelHistory(Origin origin, List<TrainingJob> jobs) {
             lastJob()
                 .map(TrainingJob::evaluation)
                 .filter(scored -> scored.verdict() == Verdict.WORSE)
-                .map(scored -> "The model's last job failed: " + scored.verdict().text() + ".")
+                .map(scored -> "The model's last job failed: " + Verdict.WORSE.text() + ".")
                 .stream(),
             withdrawalWarnings().stream(),
             lastJob().map(TrainingJob::classes).stream()
