@@ -49,7 +49,9 @@ final class HelpGroups {
 
   private static final List<Group> SIMULATE =
       List.of(
-          new Group("Job, data and result", "--job --data --out --test --compare --output"),
+          new Group(
+              "Job, data and result",
+              "--job --data --out --test --compare --output --print-config"),
           new Group("Sites", "--sites --site-column --partition --policy --dropout"),
           new Group("Training", "--rounds --cohort --quorum --seed --initial-weights --masks"),
           TEXTS,
