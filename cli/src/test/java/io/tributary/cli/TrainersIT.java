@@ -160,7 +160,12 @@ class TrainersIT {
         Kinds.with(job, "rounds", Integer.getInteger("tributary.rounds", 1)), Integer.MAX_VALUE);
   }
 
-  private void endsWithinOnePercent(JobSpec job, int mostLetters) throws Exception {
+  private void endsWithinOnePercent(JobSpec shipped, int mostLetters) throws Exception {
+    // On a busy machine, sites would miss the job's own deadlines, and the two runs would differ.
+    long longest = Duration.ofMinutes(10L * shipped.rounds() + 5).toMillis();
+    var round = Kinds.with(shipped.round(), "deadline-millis", longest);
+    JobSpec job =
+        Kinds.with(shipped, "round", Kinds.with(round, "evaluation-deadline-millis", longest));
     String engine = "engine: {kind: pytorch, python: %s}%n".formatted(python("torch"));
     Map<String, byte[]> texts = new LinkedHashMap<>();
     RoleSites.split(SpokenPlays.read(), job.round().cohort())
@@ -187,7 +192,7 @@ class TrainersIT {
         ManagedProcess coordinator = federation.startCoordinator();
         await(() -> coordinator.endOfLog().contains("listening on port")); // or the sites warn
         federation.startHost("sites", home.sites());
-        assertThat(coordinator.await(Duration.ofMinutes(3L * job.rounds() + 3))).isTrue();
+        assertThat(coordinator.await(Duration.ofMillis(longest))).isTrue();
         String lastLine = coordinator.endOfLog().strip().lines().reduce("", (a, b) -> b);
         JobSummary summary = new ObjectMapper().readValue(lastLine, JobSummary.class);
         assertThat(summary.isCompleted()).as(lastLine).isTrue();
