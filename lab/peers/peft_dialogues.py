@@ -29,7 +29,8 @@ class DialogueModel(Model):
             own = copy.copy(cache)
             if cache is not None:  # a pass replaces each layer's tensors, and the next branch needs the old ones
                 own.layers = list(map(copy.copy, cache.layers))
-            answer = self.network(input_ids=torch.tensor([shared]), cache=own, use_cache=True, logits_to_keep=places)
-            here = torch.nn.functional.cross_entropy(answer.logits[0], targets, reduction="sum")
+            with torch.autocast("cpu", torch.bfloat16, enabled=self.bfloat16):
+                answer = self.network(input_ids=torch.tensor([shared]), cache=own, use_cache=True, logits_to_keep=places)
+            here = torch.nn.functional.cross_entropy(answer.logits[0].float(), targets, reduction="sum")
             total = total + here + self.summed(branch, start + len(shared), answer.cache)
         return total

@@ -160,7 +160,7 @@ class Row:
         model = quality_pooled.language_model(self.study, seed, examples, rate)
         if not isinstance(self.task, ToolCalls):
             return self.scored(model)
-        model.network.merge_and_unload().save_pretrained(folder / "merged")
+        model.network.float().merge_and_unload().save_pretrained(folder / "merged")
         self.task.tokenizer.save_pretrained(folder / "merged")
         return self.called(self.task, "merged", folder)
 

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from peft_dialogues import DialogueModel
-from peft_model import IGNORED, Example, Model
+from peft_model import IGNORED, Example, Model, torch
 from peft_tasks import Chat, Scores
 
 MAX_ANSWER_TOKENS = 200
@@ -56,7 +56,8 @@ class ToolCalls(Chat):
     score_name = "right calls"
 
     def model(self, name: str, classes: int = 0, *, lora: bool, seed: int = 0) -> Model:
-        return DialogueModel(name, self.head, lora=lora, seed=seed)
+        """A processor with AMX is several times as fast in bfloat16, in which people train on a GPU too."""
+        return DialogueModel(name, self.head, lora=lora, bfloat16=torch.cpu.get_capabilities().get("amx_bf16", False), seed=seed)
 
     def messages(self, record: str) -> list[dict[str, Any]]:
         """As chat templates take them: arguments are an object, and every message has a text."""
