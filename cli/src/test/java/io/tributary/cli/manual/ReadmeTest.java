@@ -22,7 +22,7 @@ class ReadmeTest {
         "sentiment of reviews; " + QUALITY + "; `reviews`",
         "images of 7 classes; " + QUALITY + "; `pacs`",
         "named entities, 5; " + QUALITY + "; `entities`",
-        "commands answered; " + QUALITY + "; (federated, in|largest site alone|pooled PEFT)",
+        "commands answered; " + QUALITY + "; `commands` . SmolLM2",
         "hospital readmissions; " + QUALITY + "; `readmission`",
         "on conversations with tools takes; benchmarks.md; The default job on conversations",
         "A small classifier's whole job; benchmarks.md; A classifier's default job"
