@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
       BenchFinetuneCommand.class,
       BenchFederationCommand.class,
       BenchPredictCommand.class,
+      BenchServeCommand.class,
       BenchTrainCommand.class,
       BenchTableCommand.class,
       BenchCnnCommand.class,

@@ -5,6 +5,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.options.Int8Option;
 import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -135,6 +136,7 @@ final class EvaluateCommand extends Verb {
   private @Nullable Path errors;
 
   @Mixin private ThinkOption thinking;
+  @Mixin private Int8Option int8;
   @Mixin private TableOptions tables;
   @Mixin private Output output;
 
@@ -154,7 +156,7 @@ final class EvaluateCommand extends Verb {
         errors == null || answers == null || answers > 0,
         "--errors needs generated answers: leave out --answers 0");
     WrongAnswers wrong = errors == null ? null : new WrongAnswers(errors);
-    AskedModel asked = thinking.appliedTo(AskedModel.at(model));
+    AskedModel asked = int8.appliedTo(thinking.appliedTo(AskedModel.at(model)));
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     tables.defaultToDatasetOf(model);
     ModelConfig config = asked.description().config();
@@ -292,7 +294,7 @@ final class EvaluateCommand extends Verb {
     AskedModel base =
         first == null
             ? null
-            : new AskedModel(asked.path(), asked.description(), () -> first, false);
+            : asked.with(first).thinking(false);
     samples.addAll(
         SampleAnswers.of(asked, base, questions.stream().map(List::getLast).toList(), progress));
     if (questions.isEmpty() || (answers != null && answers == 0)) {

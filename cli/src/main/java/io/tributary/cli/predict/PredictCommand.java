@@ -7,6 +7,7 @@ import io.tributary.cli.model.ModelPath;
 import io.tributary.cli.options.AnswerOptions;
 import io.tributary.cli.options.NewOutput;
 import io.tributary.cli.options.TableOptions;
+import io.tributary.cli.options.Int8Option;
 import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -139,6 +140,7 @@ final class PredictCommand extends Verb {
   private Integer maxTokens;
 
   @Mixin private ThinkOption thinking;
+  @Mixin private Int8Option int8;
   @Mixin private AnswerOptions answers;
   @Mixin private TableOptions tables;
 
@@ -152,7 +154,7 @@ final class PredictCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    AskedModel asked = thinking.appliedTo(AskedModel.at(model));
+    AskedModel asked = int8.appliedTo(thinking.appliedTo(AskedModel.at(model)));
     tables.defaultToDatasetOf(model);
     ModelDescription description = asked.description();
     TableConfig table = description.table();

@@ -92,10 +92,7 @@ public final class ModelServer implements AutoCloseable {
     this.places = new Semaphore(maxRequests);
     this.listener = access.listen();
     try {
-      TrainedModel trained =
-          Files.isDirectory(path)
-              ? TrainedModel.open(path)
-              : TrainedModel.fromHub(path.toString().replace(File.separatorChar, '/'));
+      TrainedModel trained = TrainedModel.of(asked);
       this.model =
           form.kind() == Trial.Kind.CHAT || form.kind() == Trial.Kind.CONTINUATION
               ? new ServedLanguageModel(asked, trained)

@@ -5,6 +5,7 @@ import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelCaveats;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
+import io.tributary.cli.options.Int8Option;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.predict.AskedModel;
 import io.tributary.common.config.OneLine;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tributary serve}: answers requests with a model until the process is stopped. */
@@ -81,10 +83,12 @@ final class ServeCommand extends Verb {
       description = "Serve other machines without encryption, as behind a proxy that adds it.")
   private boolean noTls;
 
+  @Mixin private Int8Option int8 = new Int8Option();
+
   @Override
   public Integer call() throws InterruptedException {
     Access access = access();
-    AskedModel asked = AskedModel.at(model);
+    AskedModel asked = int8.appliedTo(AskedModel.at(model));
     ModelHome.warnIfUnfinished(model, asked.description(), err());
     ModelCaveats.print(asked, err());
     LiveLine.show("loading the model");

@@ -146,8 +146,7 @@ public final class Comparer {
         new AskedModel(
             Path.of(""),
             ModelDescription.of(job.name(), 0, "0".repeat(64), reading.modelConfig()),
-            () -> weights,
-            model.thinks() != null);
+            () -> weights).thinking(model.thinks() != null);
     if (questions == null) {
       questions =
           AskedQuestions.draw(

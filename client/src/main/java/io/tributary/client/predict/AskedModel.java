@@ -48,15 +48,25 @@ import org.jspecify.annotations.Nullable;
  * The model that a user names: one of ours, or a Hugging Face model with its trained head.
  *
  * @param think whether a reasoning model writes a think block; null for as it was trained
+ * @param int8 whether a language model generates with its base's matrices rounded
  */
 public record AskedModel(
-    Path path, ModelDescription description, Supplier<float[]> weights, @Nullable Boolean think) {
+    Path path, ModelDescription description, Supplier<float[]> weights, @Nullable Boolean think, boolean int8) {
   public AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
-    this(path, description, weights, null);
+    this(path, description, weights, null, false);
   }
 
   public AskedModel thinking(@Nullable Boolean chosen) {
-    return new AskedModel(path, description, weights, chosen);
+    return new AskedModel(path, description, weights, chosen, int8);
+  }
+
+  public AskedModel inInt8() {
+    return new AskedModel(path, description, weights, think, true);
+  }
+
+  /** The same with other trained weights. */
+  public AskedModel with(float[] others) {
+    return new AskedModel(path, description, () -> others, think, int8);
   }
 
   public static AskedModel at(Path path) {

@@ -101,7 +101,7 @@ public final class LanguageModel implements AutoCloseable {
     this(
         model,
         tokenizerFile,
-        cached ? DecodingEngines.cached() : DecodingEngines.uncached(),
+        !cached ? DecodingEngines.uncached() : model.int8() ? DecodingEngines.inInt8() : DecodingEngines.cached(),
         ThreadsVariable.orAllCores());
   }
 

@@ -42,7 +42,7 @@ public final class TrainedModel {
   private TrainedModel(AskedModel asked) {
     asked.requirePredicts();
     float[] weights = asked.weights().get(); // a running job deletes them after its next rounds
-    this.model = new AskedModel(asked.path(), asked.description(), () -> weights);
+    this.model = asked.with(weights);
     this.outputs = new OutputDecoder(model, null);
   }
 
@@ -67,6 +67,11 @@ public final class TrainedModel {
             + " is no name on the Hugging Face hub: write OWNER/MODEL, or call open for a directory");
     return MissingLibraries.explained(
         () -> new TrainedModel(AskedModel.ofHuggingFace(Path.of(name))));
+  }
+
+  /** For the commands, which have opened the model already. */
+  public static TrainedModel of(AskedModel asked) {
+    return MissingLibraries.explained(() -> new TrainedModel(asked));
   }
 
   /** Returns its classes, labels or tags; none for a number or a language model. */

@@ -12,13 +12,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** A child process that prints JSON objects, one to a line, and whose memory is watched. */
-final class MeasuredProcess implements AutoCloseable {
+public final class MeasuredProcess implements AutoCloseable {
   private final String name;
   private final Path log;
   private final Process process;
   private long peakBytes;
 
-  MeasuredProcess(String name, ProcessBuilder builder, Path directory) throws IOException {
+  public MeasuredProcess(String name, ProcessBuilder builder, Path directory) throws IOException {
     this.name = name;
     log = Files.createTempFile(directory, "errors", ".log");
     process = builder.redirectError(log.toFile()).start();
@@ -46,7 +46,7 @@ final class MeasuredProcess implements AutoCloseable {
   }
 
   /** Whether it has ended well; an error if it has failed. */
-  boolean ended() throws IOException {
+  public boolean ended() throws IOException {
     if (process.isAlive()) {
       return false;
     }
@@ -57,7 +57,7 @@ final class MeasuredProcess implements AutoCloseable {
   }
 
   /** The most resident memory that any call has seen. */
-  long peakBytes() {
+  public long peakBytes() {
     peakBytes = Math.max(peakBytes, ResidentMemory.peakBytes(process.pid()));
     return peakBytes;
   }

@@ -27,6 +27,21 @@ public interface Backend extends AutoCloseable {
     return allocate(rows, columns, bfloat16);
   }
 
+  /** What takes that weight's place once it is written. */
+  default Tensor finishFrozen(Tensor written) {
+    return written;
+  }
+
+  /** A {@link KeyValueCache}'s layer, whose rows have the keys and then the values. */
+  default Tensor allocateCache(int positions, int columns) {
+    return allocate(positions, columns, false);
+  }
+
+  /** How many rows a step of generation can add at little cost, without changing any other's bits. */
+  default int spareRows(int rows) {
+    return 0;
+  }
+
   /** Whether a frozen layer's matrix should lie (out, in), and not (in, out). */
   default boolean transposesFrozen() {
     return true;

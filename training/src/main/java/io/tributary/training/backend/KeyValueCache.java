@@ -33,7 +33,7 @@ public final class KeyValueCache {
     int end = position + more.rows();
     Tensor old = layers[layer];
     if (old == null || old.rows() < end) {
-      layers[layer] = backend.allocate(end + GROWTH, columns, false);
+      layers[layer] = backend.allocateCache(end + GROWTH, columns);
       if (old != null) {
         if (position > 0) {
           backend.copy(old.rows(0, position), layers[layer].rows(0, position));

@@ -89,7 +89,7 @@ final class BeamSearch {
     private List<Candidate> likeliest(Hypothesis hypothesis, float[] logits, int count) {
       float[] row = new float[vocabulary.tokens()];
       hypothesis.seen().penalise(logits, hypothesis.sequence() * engine.vocabularySize(), row);
-      long[] order = TokenSampler.sorted(row);
+      long[] order = TokenSampler.sorted(row, count);
       double largest = row[TokenSampler.token(order[0])];
       double sum = 0;
       for (float logit : row) {
@@ -97,7 +97,7 @@ final class BeamSearch {
       }
       double logSum = Math.log(sum) + largest;
       List<Candidate> candidates = new ArrayList<>();
-      for (int i = 0; i < Math.min(count, order.length); i++) {
+      for (int i = 0; i < order.length; i++) {
         int token = TokenSampler.token(order[i]);
         candidates.add(
             new Candidate(hypothesis, token, hypothesis.logProbability() + row[token] - logSum));

@@ -30,6 +30,7 @@ public final class Continuation implements RunningBatch.Text {
   private final CompletableFuture<GeneratedText> result = new CompletableFuture<>();
   private final List<ScoredToken> scored = Collections.synchronizedList(new ArrayList<>());
   private final List<Integer> scoredByPiece = new ArrayList<>(List.of(0)); // guarded by scored
+  private final Drafts drafts = new Drafts();
   private int toldBytes;
   private volatile int reusedTokens;
 
@@ -132,6 +133,15 @@ public final class Continuation implements RunningBatch.Text {
     } catch (RuntimeException | StackOverflowError e) { // the other texts of the step go on
       result.completeExceptionally(e);
       return DecodingEngine.IDLE;
+    }
+  }
+
+  @Override
+  public int[] draft(int[] tokens, int max) {
+    try {
+      return drafts.after(tokens, text.reader(), max);
+    } catch (RuntimeException | StackOverflowError e) { // only a token that is chosen may fail
+      return new int[0];
     }
   }
 

@@ -1,6 +1,11 @@
 package io.tributary.training.decode;
 
+import io.tributary.common.model.ModelConfig;
+import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.TransformerConfig;
+import io.tributary.common.model.TuningRules;
+import io.tributary.training.backend.BackendKind;
+import io.tributary.training.kernels.Simd;
 import io.tributary.training.ModelEngines;
 import io.tributary.training.engine.DecodingEngine;
 import io.tributary.training.finetune.FineTunedDecoder;
@@ -10,13 +15,18 @@ import io.tributary.training.torch.TorchDecoder;
 
 /** The engines that texts are continued with. */
 public final class DecodingEngines {
-  private static final DecodingEngine.Factory CACHED =
-      (config, parameters, sequences) ->
-          config instanceof TransformerConfig transformer
-              ? (config.base() == null
-                  ? new SameDiffDecoder(transformer, parameters, sequences)
-                  : withBase(transformer, parameters, sequences, true))
-              : uncached().open(config, parameters, sequences);
+  /** A {@link DecodingLoop} gives the texts that draw their tokens a better batch than these. */
+  record Cached(boolean int8) implements DecodingEngine.Factory {
+    @Override
+    public DecodingEngine open(TextModelConfig config, float[] parameters, int sequences) {
+      if (!(config instanceof TransformerConfig transformer)) {
+        return uncached().open(config, parameters, sequences);
+      }
+      return config.base() == null
+          ? new SameDiffDecoder(transformer, parameters, sequences)
+          : withBase(transformer, parameters, sequences, true);
+    }
+  }
 
   private DecodingEngines() {}
 
@@ -25,7 +35,23 @@ public final class DecodingEngines {
    * anew at every step.
    */
   public static DecodingEngine.Factory cached() {
-    return CACHED;
+    return new Cached(false);
+  }
+
+  /** The same, but a {@link DecodingLoop} draws tokens with the base's matrices in int8. */
+  public static DecodingEngine.Factory inInt8() {
+    return new Cached(true);
+  }
+
+  /** Whether {@link #inInt8} changes anything for this model, in this process. */
+  public static boolean canRound(ModelConfig config) {
+    return config instanceof TransformerConfig tuned
+        && tuned.base() != null
+        && tuned.head().languageModel()
+        && tuned.tuning().kind() != TuningRules.Kind.FULL
+        && !LocalTorch.computes(tuned)
+        && BackendKind.ofProcess() == BackendKind.CPU
+        && Simd.available();
   }
 
   /** Every step computes the whole context anew. */

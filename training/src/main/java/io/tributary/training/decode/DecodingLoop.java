@@ -189,10 +189,10 @@ public final class DecodingLoop implements AutoCloseable {
     running.add(text);
     if (batch == null) {
       batch =
-          engines.equals(DecodingEngines.cached())
+          engines instanceof DecodingEngines.Cached(boolean int8)
                   && config instanceof TransformerConfig tuned
                   && computesBase(tuned)
-              ? new PrefixCachedBatch(tuned, parameters)
+              ? new PrefixCachedBatch(tuned, parameters, int8)
               : new RestartedBatch(config, parameters, positions, engines);
     }
     try {

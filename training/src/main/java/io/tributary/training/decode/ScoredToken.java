@@ -1,9 +1,7 @@
 package io.tributary.training.decode;
 
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -18,25 +16,16 @@ public record ScoredToken(int token, double logProbability, List<ScoredToken> al
   static ScoredToken of(int token, float[] logits, int alternatives) {
     double largest = logits[TokenSampler.likeliest(logits)];
     double sum = 0;
-    Comparator<Integer> likeliestFirst =
-        Comparator.<Integer>comparingDouble(each -> 0.0 - logits[each])
-            .thenComparingInt(each -> each);
-    PriorityQueue<Integer> best = new PriorityQueue<>(likeliestFirst.reversed());
-    IntStream.range(0, Math.min(alternatives, logits.length)).forEach(best::add);
-    for (int each = 0; each < logits.length; each++) {
-      sum += Math.exp(logits[each] - largest);
-      if (each >= alternatives && !best.isEmpty() && logits[each] > logits[best.element()]) {
-        best.remove();
-        best.add(each);
-      }
+    for (float logit : logits) {
+      sum += Math.exp(logit - largest);
     }
     double logSum = largest + Math.log(sum);
     return new ScoredToken(
         token,
         logits[token] - logSum,
-        best.stream()
-            .sorted(likeliestFirst)
-            .map(each -> new ScoredToken(each, logits[each] - logSum, List.of()))
+        LongStream.of(TokenSampler.sorted(logits, alternatives))
+            .mapToInt(TokenSampler::token)
+            .mapToObj(each -> new ScoredToken(each, logits[each] - logSum, List.of()))
             .toList());
   }
 }

@@ -85,62 +85,25 @@ public final class TokenSampler {
   }
 
   private int drawFromRow(float[] row) {
-    return settings.temperature() == 0 ? likeliest(row) : drawFrom(probabilitiesOf(row));
-  }
-
-  private int drawFrom(double[] probabilities) {
-    double left = random.nextDouble();
-    int last = 0;
-    for (int token = 0; token < probabilities.length; token++) {
-      if (probabilities[token] > 0) {
-        last = token;
-        left -= probabilities[token];
-        if (left < 0) {
-          return token;
-        }
-      }
-    }
-    return last; // Rounding left a trace of the unit interval.
+    return settings.temperature() == 0 ? likeliest(row) : candidatesOf(row).draw(random.nextDouble());
   }
 
   /** The distribution that is drawn from. */
   double[] probabilities(float[] logits, int from) {
-    return probabilitiesOf(penalised(logits, from));
-  }
-
-  private double[] probabilitiesOf(float[] row) {
-    double[] weights = new double[tokens]; // the likeliest token has 1
-    int best = likeliest(row);
+    float[] row = penalised(logits, from);
+    double[] probabilities = new double[tokens];
     if (settings.temperature() == 0) {
-      weights[best] = 1;
-      return weights;
+      probabilities[likeliest(row)] = 1;
+    } else {
+      candidatesOf(row).writeProbabilities(probabilities);
     }
-    double largest = row[best];
-    Arrays.setAll(weights, token -> Math.exp((row[token] - largest) / settings.temperature()));
-    if (settings.topK() < tokens || settings.topP() < 1) {
-      keepLikeliest(weights, sorted(row));
-    }
-    Arrays.setAll(weights, token -> weights[token] < settings.minP() ? 0 : weights[token]);
-    double sum = Arrays.stream(weights).sum();
-    Arrays.setAll(weights, token -> weights[token] / sum);
-    return weights;
+    return probabilities;
   }
 
-  /** Keeps, of the top k weights, the fewest that hold top-p of their sum. */
-  private void keepLikeliest(double[] weights, long[] order) {
-    int topK = Math.min(settings.topK(), tokens);
-    double sum = 0;
-    for (int i = 0; i < topK; i++) {
-      sum += weights[token(order[i])];
-    }
-    double held = 0;
-    int kept = 0;
-    while (kept < topK && (settings.topP() == 1 || held < settings.topP() * sum)) {
-      held += weights[token(order[kept++])];
-    }
-    for (int i = kept; i < tokens; i++) {
-      weights[token(order[i])] = 0;
-    }
+  private Candidates candidatesOf(float[] row) {
+    return Candidates.likeliest(row, settings.topK(), settings.temperature())
+        .holding(settings.topP())
+        .reaching(settings.minP());
   }
 
   /** Index of the largest value. */
@@ -155,20 +118,32 @@ public final class TokenSampler {
   }
 
   /**
-   * All tokens, likeliest first and of equal ones the lower, as keys for {@link #token}.
+   * The tokens with the largest values, likeliest first and of equal ones the lower, as keys for
+   * {@link #token}. Only few are sorted, since sorting a vocabulary takes as long as a step.
    *
-   * @param row values without NaN or -0
+   * @param row values without NaN
    */
-  static long[] sorted(float[] row) {
-    long[] keys = new long[row.length];
-    for (int token = 0; token < row.length; token++) {
-      int bits = Float.floatToIntBits(row[token]);
+  static long[] sorted(float[] row, int count) {
+    int kept = Math.min(count, row.length);
+    long[] keys = new long[Math.min(row.length, 2 * kept + 1)];
+    int size = 0;
+    float worst = Float.NaN; // of those that were kept when the keys last filled up
+    for (int token = 0; token < row.length && kept > 0; token++) {
+      if (row[token] <= worst) {
+        continue;
+      }
+      if (size == keys.length) {
+        Arrays.sort(keys);
+        size = kept;
+        worst = row[token(keys[kept - 1])];
+      }
+      int bits = Float.floatToIntBits(row[token] + 0f); // -0 equals 0
       // Bits of floats that compare as signed integers do; the complement puts the largest first.
       int ascending = bits ^ ((bits >> 31) & Integer.MAX_VALUE);
-      keys[token] = ((long) ~ascending << 32) | token;
+      keys[size++] = ((long) ~ascending << 32) | token;
     }
-    Arrays.sort(keys); // of primitives: a large vocabulary is sorted at every step
-    return keys;
+    Arrays.sort(keys, 0, size);
+    return Arrays.copyOf(keys, kept);
   }
 
   /** Token of a key. */

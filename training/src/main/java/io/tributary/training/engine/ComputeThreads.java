@@ -1,6 +1,8 @@
 package io.tributary.training.engine;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
+import java.util.function.IntUnaryOperator;
 import org.nd4j.linalg.factory.Nd4j;
 import org.nd4j.nativeblas.NativeOps;
 import org.nd4j.nativeblas.NativeOpsHolder;
@@ -127,6 +129,25 @@ public final class ComputeThreads {
     } else {
       split(0, rows, loop);
     }
+  }
+
+  /**
+   * As {@link #split}, but a thread takes a smaller stretch whenever it has ended one, so that none
+   * waits for a slower core.
+   */
+  public static void share(int turns, Stretch loop) {
+    int threads = Math.min(available(), turns);
+    IntUnaryOperator endOf =
+        from -> threads == 1 ? turns : Math.min(turns, from + Math.max(1, (turns - from) / (threads + 1)));
+    AtomicInteger next = new AtomicInteger();
+    split(
+        0,
+        threads,
+        (_, _) -> {
+          for (int from = next.getAndUpdate(endOf); from < turns; from = next.getAndUpdate(endOf)) {
+            loop.run(from, endOf.applyAsInt(from));
+          }
+        });
   }
 
   /**

@@ -29,6 +29,14 @@ public interface RunningBatch extends AutoCloseable {
 
     /** Chooses a token by the logits at an offset; {@link DecodingEngine#IDLE} at its end. */
     int next(float[] logits, int from);
+
+    /**
+     * Guesses at most so many of the tokens after these. They are computed in the same step, and
+     * each right guess saves a step.
+     */
+    default int[] draft(int[] tokens, int max) {
+      return new int[0];
+    }
   }
 
   void add(Text text);

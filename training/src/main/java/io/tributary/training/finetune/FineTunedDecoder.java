@@ -52,7 +52,7 @@ public final class FineTunedDecoder implements DecodingEngine {
     this.cached = cached;
     this.windows = new ContextWindows(sequences, positions(config), config.vocabularySize());
     this.logits = new float[Math.multiplyExact(sequences, config.vocabularySize())];
-    this.model = new NextLogits(config, parameters, kind);
+    this.model = new NextLogits(config, parameters, kind, /* int8= */ false);
     this.past = Stream.generate(model::emptyCache).limit(sequences).toList();
     this.spare = Stream.generate(model::emptyCache).limit(sequences).toList();
   }
@@ -114,9 +114,11 @@ public final class FineTunedDecoder implements DecodingEngine {
         config,
         () -> {
           for (List<Sequence> next = pending(); !next.isEmpty(); next = pending()) {
+            int[] texts = next.stream().mapToInt(Sequence::index).toArray();
             model.compute(
                 next,
-                (row, index) -> System.arraycopy(row, 0, logits, index * row.length, row.length));
+                next.stream().mapToInt(Sequence::lastRow).toArray(),
+                (row, i) -> System.arraycopy(row, 0, logits, texts[i] * row.length, row.length));
           }
           return logits;
         });

@@ -22,11 +22,11 @@ final class NextLogits implements AutoCloseable {
   private final Backbone backbone;
   private final Head head;
 
-  NextLogits(TransformerConfig config, float[] parameters, BackendKind kind) {
+  NextLogits(TransformerConfig config, float[] parameters, BackendKind kind, boolean int8) {
     this.config = config;
     Backend backend =
         switch (kind) {
-          case CPU -> CpuBackend.forGeneration(config);
+          case CPU -> CpuBackend.forGeneration(config, int8);
           case ND4J ->
               GpuMemory.explained(
                   config, () -> new Nd4jBackend(config, /* trains= */ false, Precision.AUTO));
@@ -55,13 +55,16 @@ final class NextLogits implements AutoCloseable {
     space.requireOpen();
   }
 
-  /** Adds the sequences to their caches, and gives the logits after each with its index. */
-  void compute(List<Sequence> sequences, ObjIntConsumer<float[]> logits) {
-    int[] lastRows = sequences.stream().mapToInt(Sequence::lastRow).toArray();
-    Tensor rows = head.forward(backbone.forward(sequences, lastRows));
+  int spareRows(int rows) {
+    return space.backend.spareRows(rows);
+  }
+
+  /** Adds the sequences to their caches, and gives the logits of these rows with their indices. */
+  void compute(List<Sequence> sequences, int[] rows, ObjIntConsumer<float[]> logits) {
+    Tensor all = head.forward(backbone.forward(sequences, rows));
     sequences.forEach(
         sequence -> Objects.requireNonNull(sequence.cache()).length += sequence.tokens().length);
-    space.backend.read(rows, (values, row) -> logits.accept(values, sequences.get(row).index()));
+    space.backend.read(all, logits);
   }
 
   @Override

@@ -32,6 +32,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Neither long prompts nor short ones starve the others: the oldest prompt has half of each
  * step's rows, and the rest goes to the texts that have least to compute.
+ *
+ * <p>A step's spare rows check the texts' drafts. Each token is still chosen from its own logits.
  */
 @NullMarked
 public final class PrefixCachedBatch implements RunningBatch {
@@ -100,6 +102,11 @@ public final class PrefixCachedBatch implements RunningBatch {
       return tokens.length + (long) KeyValueCache.GROWTH;
     }
 
+    int[] draft(int spareRows) {
+      int max = Math.min(spareRows, positions - tokens.length);
+      return max > 0 ? text.draft(tokens, max) : new int[0];
+    }
+
     void advance(float[] logits) {
       hasBegun = true;
       int token = text.next(logits, 0);
@@ -117,17 +124,29 @@ public final class PrefixCachedBatch implements RunningBatch {
     }
   }
 
-  public PrefixCachedBatch(TransformerConfig config, float[] parameters) {
-    this(config, parameters, affordablePositions(config));
+  /** A row of a pass whose logits follow so many tokens of a text, if the last is this one. */
+  private record Asked(Entry entry, int row, int length, int token) {
+    /** Ignores logits within a prompt, and behind a wrong guess. */
+    void accept(float[] logits) {
+      if (entry.tokens.length == length && entry.tokens[length - 1] == token) {
+        entry.cache.length = length;
+        entry.advance(logits);
+      }
+    }
+  }
+
+  /** With int8, the CPU rounds the base's matrices. */
+  public PrefixCachedBatch(TransformerConfig config, float[] parameters, boolean int8) {
+    this(config, parameters, int8, affordablePositions(config));
   }
 
   /** The same with a cache of so many positions. */
-  public PrefixCachedBatch(TransformerConfig config, float[] parameters, long maxPositions) {
+  public PrefixCachedBatch(TransformerConfig config, float[] parameters, boolean int8, long maxPositions) {
     MemoryNeed.toGenerate(config, 1, 1).require(1);
     this.config = config;
     this.positions = FineTunedDecoder.positions(config);
     this.maxPositions = maxPositions;
-    this.model = new NextLogits(config, parameters, BackendKind.ofProcess());
+    this.model = new NextLogits(config, parameters, BackendKind.ofProcess(), int8);
   }
 
   private static int affordablePositions(TransformerConfig config) {
@@ -220,23 +239,28 @@ public final class PrefixCachedBatch implements RunningBatch {
     while (!kept.isEmpty() && roomOf(fitting) + roomOf(kept) > maxPositions) {
       kept.remove(0).free();
     }
-    List<Entry> ready = List.copyOf(shares.keySet());
+    int spare = model.spareRows(shares.values().stream().mapToInt(count -> count).sum());
     List<Sequence> pass = new ArrayList<>();
+    List<Asked> asked = new ArrayList<>();
     int rows = 0;
     for (Map.Entry<Entry, Integer> share : shares.entrySet()) {
       Entry entry = share.getKey();
       int held = entry.cache.length;
-      int[] tokens = Arrays.copyOfRange(entry.tokens, held, held + share.getValue());
+      int end = held + share.getValue();
+      int[] draft = end == entry.tokens.length ? entry.draft(spare) : new int[0];
+      spare -= draft.length;
+      int[] tokens = Arrays.copyOfRange(entry.tokens, held, end + draft.length);
+      System.arraycopy(draft, 0, tokens, end - held, draft.length);
       pass.add(new Sequence(pass.size(), tokens, rows, held, entry.cache));
+      for (int i = end - held - 1; i < tokens.length; i++) {
+        asked.add(new Asked(entry, rows + i, held + i + 1, tokens[i]));
+      }
       rows += tokens.length;
     }
     model.compute(
         pass,
-        (logits, index) -> {
-          if (ready.get(index).pending() == 0) {
-            ready.get(index).advance(logits);
-          }
-        });
+        asked.stream().mapToInt(Asked::row).toArray(),
+        (logits, index) -> asked.get(index).accept(logits));
   }
 
   /** Returns the texts of the next pass, with their numbers of rows. */

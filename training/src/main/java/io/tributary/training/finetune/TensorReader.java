@@ -60,7 +60,7 @@ final class TensorReader {
           readTransposed(part.theirs(), into);
         }
       }
-      return new Weight(value, null, transposed);
+      return new Weight(trained ? value : backend.finishFrozen(value), null, transposed);
     } catch (RuntimeException | Error e) {
       value.free();
       throw e;

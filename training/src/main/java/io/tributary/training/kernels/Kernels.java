@@ -4,27 +4,35 @@ package io.tributary.training.kernels;
  * Loops that Java does not compute with vector instructions by itself. Any thread may call them.
  */
 public interface Kernels {
-  /** Rows of a {@link #tile}. */
-  int TILE_ROWS = 6;
+  /** Most inputs, and most outputs, of one call of {@link #multiply}. */
+  int MAX_LENGTH = 1_024;
+
+  /**
+   * From a row to the next in the arrays of {@link #multiply}. As a constant it needs no register.
+   * It has room for spare panels, and is no power of two, which would crowd the cache.
+   */
+  int STRIDE = MAX_LENGTH + 112;
+
+  /** A multiple of every processor's {@link #tileRows}. */
+  int MAX_TILE_ROWS = 8;
 
   /**
    * Beyond it an exponential counts for nothing, and its products would be slow subnormal numbers.
    */
   float EDGE = 40;
 
-  /** Columns of a panel: a power of two, at most 32. */
-  int panelWidth();
+  /** Floats in a vector: a power of two, at most 16. */
+  int lanes();
+
+  /** Rows that share one pass over a panel, so that two take as long as this many. */
+  int tileRows();
 
   /**
-   * Adds a · panel to six rows of c. Each value is one chain of fused multiply-adds, so its bits do
-   * not depend on its place or its neighbours.
-   *
-   * @param panel {@code depth} rows, one behind the other, and room for one more
+   * Adds inputs · panels to the sums, from a column on. Each value is one chain of fused
+   * multiply-adds, so its bits do not depend on its place or its neighbours. Spare rows up to a
+   * whole tile, and spare columns, become undefined.
    */
-  void tile(float[][] a, int row, float[] panel, int depth, float[][] c, int column);
-
-  /** Cuts values into the pieces that are row k of the first {@code count} panels. */
-  void spread(float[] values, float[][] panels, int count, int k);
+  void multiply(float[] inputs, int rows, Panels panels, float[] sums, int column);
 
   /** The sum of the first n values. */
   double sum(float[] x, int n);
@@ -34,9 +42,6 @@ public interface Kernels {
 
   /** The scalar product of the first n values. */
   float dot(float[] x, float[] y, int n);
-
-  /** The scalar products of a few x with each row, which is fetched only once. */
-  void dots(float[][] x, NativeRows rows, float[][] into);
 
   /** Computes x = e^((x − shift) · scale), with exponents cut to ±{@link #EDGE}. */
   void exp(float[] x, float shift, float scale, int n);

@@ -1,63 +1,53 @@
 package io.tributary.training.kernels;
 
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+
 /**
- * The second factor of a product, cut into narrow panels that a kernel reads from front to back.
- * All rows that it is given come from {@link Rows}. For one thread.
+ * The second factor of a matmul, as {@link Kernels#multiply} reads it from front to back. A panel
+ * has {@link #WIDTH} outputs, and for each input their weights lie side by side, in little-endian
+ * order.
+ *
+ * @param memory begins with the first panel's first input
+ * @param step bytes from a panel to the next
+ * @param depth the number of inputs
  */
-public final class Panels {
-  /** Columns that {@link #putColumns} takes at once. */
-  public static final int COLUMNS = 8;
+public record Panels(MemorySegment memory, Type type, long step, int count, int depth) {
+  /** Two vectors of floats. */
+  public static final int WIDTH = 2 * Simd.KERNELS.lanes();
 
-  private static final int WIDTH = Simd.KERNELS.panelWidth();
+  /** How a weight is stored. */
+  public enum Type {
+    FLOAT32(Float.BYTES),
+    BFLOAT16(Short.BYTES),
+    INT8(Byte.BYTES);
 
-  /** Values that stay in the second-level cache while all rows pass them. */
-  private static final int CACHED = 40 * 1024;
+    public final int bytes;
 
-  private final Rows memory = new Rows();
-  private float[][] panels = new float[0][];
-  private int depth;
-  private int count;
+    Type(int bytes) {
+      this.bytes = bytes;
+    }
 
-  /** Begins a matrix of this size. */
-  public void reset(int rows, int columns) {
-    depth = rows;
-    count = (columns + WIDTH - 1) / WIDTH;
-    panels = memory.take(count, (rows + 1) * WIDTH);
-  }
+    /**
+     * The place of an output among a panel's weights of one input. In bfloat16, a word has one
+     * value of each vector, so that a shift and a mask widen them.
+     */
+    public int place(int output) {
+      return this != BFLOAT16 ? output : output < WIDTH / 2 ? 2 * output : 2 * output - WIDTH + 1;
+    }
 
-  /** Sets a row. */
-  public void putRow(int row, float[] values) {
-    Simd.KERNELS.spread(values, panels, count, row);
-  }
-
-  /** Sets {@link #COLUMNS} columns, from a multiple of that number on. */
-  public void putColumns(int first, float[][] values) {
-    float[] panel = panels[first / WIDTH];
-    int at = first % WIDTH;
-    interleave(values[0], values[1], values[2], values[3], panel, at, depth);
-    interleave(values[4], values[5], values[6], values[7], panel, at + 4, depth);
-  }
-
-  private static void interleave(
-      float[] a, float[] b, float[] c, float[] d, float[] panel, int at, int n) {
-    for (int k = 0; k < n; k++) {
-      panel[k * WIDTH + at] = a[k];
-      panel[k * WIDTH + at + 1] = b[k];
-      panel[k * WIDTH + at + 2] = c[k];
-      panel[k * WIDTH + at + 3] = d[k];
+    /** The weight that begins at a byte. */
+    public float read(ByteBuffer bytes, int at) {
+      return switch (this) {
+        case FLOAT32 -> bytes.getFloat(at);
+        case BFLOAT16 -> PlainKernels.widened(bytes.getShort(at));
+        case INT8 -> bytes.get(at);
+      };
     }
   }
 
-  /** Adds a · this to so many rows of c. */
-  public void multiply(float[][] a, int rows, float[][] c) {
-    int atOnce = Math.max(1, CACHED / (depth * WIDTH));
-    for (int first = 0; first < count; first += atOnce) {
-      int end = Math.min(count, first + atOnce);
-      for (int row = 0; row < rows; row += Kernels.TILE_ROWS) {
-        for (int p = first; p < end; p++) {
-          Simd.KERNELS.tile(a, row, panels[p], depth, c, p * WIDTH);
-        }
-      }
-    }
+  /** Bytes from an input's weights to those of the next. */
+  public long inputBytes() {
+    return (long) WIDTH * type.bytes;
   }
 }

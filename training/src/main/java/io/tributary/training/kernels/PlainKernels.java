@@ -1,34 +1,45 @@
 package io.tributary.training.kernels;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
 /** For any Java and processor, and for lengths that do not fill a vector. */
 class PlainKernels implements Kernels {
   /** Adding it rounds to an integer, which then stands in the lowest bits. */
   static final float TO_INTEGER = 0x1.8p23f;
 
   @Override
-  public int panelWidth() {
-    return 16;
+  public int lanes() {
+    return 8;
   }
 
   @Override
-  public void tile(float[][] a, int row, float[] panel, int depth, float[][] c, int column) {
-    int width = panelWidth();
-    for (int i = row; i < row + TILE_ROWS; i++) {
-      for (int j = 0; j < width; j++) {
-        float sum = c[i][column + j];
-        for (int k = 0; k < depth; k++) {
-          sum = Math.fma(a[i][k], panel[k * width + j], sum);
+  public int tileRows() {
+    return 1;
+  }
+
+  @Override
+  public void multiply(float[] inputs, int rows, Panels panels, float[] sums, int column) {
+    Panels.Type type = panels.type();
+    int inputBytes = (int) panels.inputBytes();
+    float[] weights = new float[Panels.WIDTH];
+    for (int panel = 0; panel < panels.count(); panel++) {
+      ByteBuffer bytes =
+          panels.memory().asSlice(panel * panels.step(), (long) panels.depth() * inputBytes).asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+      for (int k = 0; k < panels.depth(); k++) {
+        for (int j = 0; j < weights.length; j++) {
+          weights[j] = type.read(bytes, k * inputBytes + type.place(j) * type.bytes);
         }
-        c[i][column + j] = sum;
+        for (int row = 0; row < rows; row++) {
+          fma(inputs[row * STRIDE + k], weights, sums, row * STRIDE + column + panel * Panels.WIDTH);
+        }
       }
     }
   }
 
-  @Override
-  public void spread(float[] values, float[][] panels, int count, int k) {
-    int width = panelWidth();
-    for (int p = 0; p < count; p++) {
-      System.arraycopy(values, p * width, panels[p], k * width, width);
+  private static void fma(float x, float[] weights, float[] sums, int at) {
+    for (int j = 0; j < weights.length; j++) {
+      sums[at + j] = Math.fma(x, weights[j], sums[at + j]);
     }
   }
 
@@ -106,28 +117,6 @@ class PlainKernels implements Kernels {
       }
     }
     return largest;
-  }
-
-  @Override
-  public void dots(float[][] x, NativeRows rows, float[][] into) {
-    for (int each = 0; each < x.length; each++) {
-      dots(x[each], rows, into[each]);
-    }
-  }
-
-  private static void dots(float[] x, NativeRows rows, float[] into) {
-    for (int row = 0; row < rows.count(); row++) {
-      int at = rows.first() + row * rows.step();
-      float sum = 0;
-      for (int i = 0; i < x.length; i++) {
-        sum +=
-            x[i]
-                * (rows.bfloat16()
-                    ? widened(rows.memory().getShort(at + 2 * i))
-                    : rows.memory().getFloat(at + 4 * i));
-      }
-      into[row] = sum;
-    }
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.Sha256;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -74,6 +75,9 @@ public record TokenizerFile(
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
 
+  /** A command asks for its tokenizer several times, and checking a large one takes seconds. */
+  private static volatile SoftReference<TokenizerFile> last = new SoftReference<>(null);
+
   /** Copies the texts. */
   public TokenizerFile {
     added = Map.copyOf(added);
@@ -99,8 +103,14 @@ public record TokenizerFile(
    * @throws UserErrorException naming the file and the first thing that is wrong or not supported
    */
   public static TokenizerFile of(Path file, byte[] content) {
+    TokenizerFile known = last.get();
+    if (known != null && known.digest.equals(digest(content))) {
+      return known;
+    }
     try {
-      return of(content);
+      TokenizerFile checked = of(content);
+      last = new SoftReference<>(checked);
+      return checked;
     } catch (JsonProcessingException e) {
       throw failed(file, "is not valid JSON (" + e.getOriginalMessage() + ")", e);
     } catch (IOException | IllegalArgumentException e) {

@@ -3,6 +3,7 @@ package io.tributary.training.kernels;
 import static jdk.incubator.vector.FloatVector.broadcast;
 import static jdk.incubator.vector.FloatVector.fromArray;
 import static jdk.incubator.vector.VectorOperators.ASHR;
+import static jdk.incubator.vector.VectorOperators.B2F;
 import static jdk.incubator.vector.VectorOperators.I2B;
 import static jdk.incubator.vector.VectorOperators.I2F;
 import static jdk.incubator.vector.VectorOperators.I2S;
@@ -12,7 +13,9 @@ import static jdk.incubator.vector.VectorOperators.MAX;
 import static jdk.incubator.vector.VectorOperators.S2I;
 import static jdk.incubator.vector.VectorOperators.XOR;
 
-import java.nio.IntBuffer;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.IntVector;
@@ -51,82 +54,224 @@ final class SimdKernels extends PlainKernels {
   private static final float LN2_HIGH = 0x1.63p-1f;
   private static final float LN2_LOW = (float) (StrictMath.log(2) - LN2_HIGH);
 
-  private static final ThreadLocal<int[]> FOUR_ROWS = ThreadLocal.withInitial(() -> new int[0]);
+  /** Each row has two vectors of sums. AVX-512 has 32 registers, and AVX2 has 16. */
+  private static final int TILE_ROWS = LANES == 16 ? 8 : 4;
+
+  private static final ByteOrder ORDER = ByteOrder.LITTLE_ENDIAN;
+
+  private static final ThreadLocal<MemorySegment> WIDENED =
+      ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(2L * WIDTH * MAX_LENGTH, 64));
 
   @Override
-  public int panelWidth() {
-    return WIDTH;
+  public int lanes() {
+    return LANES;
+  }
+
+  @Override
+  public int tileRows() {
+    return TILE_ROWS;
+  }
+
+  @Override
+  public void multiply(float[] inputs, int rows, Panels panels, float[] sums, int column) {
+    boolean bytes = panels.type() == Panels.Type.INT8;
+    if (bytes && BYTES.length() != LANES) {
+      super.multiply(inputs, rows, panels, sums, column);
+      return;
+    }
+    for (int panel = 0; panel < panels.count(); panel += rows == 1 ? 4 : 1) {
+      int at = column + panel * WIDTH;
+      if (rows > 1) {
+        Panels floats = bytes ? widened(panels, panel) : panels;
+        for (int first = 0; first < rows * STRIDE; first += TILE_ROWS * STRIDE) {
+          tile(inputs, first, floats, bytes ? 0 : panel, sums, first + at);
+        }
+      } else if (bytes) {
+        rowOfBytes(inputs, panels, panel, sums, at);
+      } else {
+        row(inputs, panels, panel, sums, at);
+      }
+    }
   }
 
   /**
-   * The loop fills all registers of AVX2. With one more float alive across it, or on Java 25
-   * without reading the panel a row ahead, a sum goes to the stack and the speed halves.
+   * A tile of rows by one panel. Both types take the same loop, since a branch in it would halve
+   * the speed: bfloat16 reads one word for both vectors, and float32 two words that stay whole.
    */
-  @Override
-  public void tile(float[][] a, int row, float[] panel, int depth, float[][] c, int column) {
-    float[] a0 = a[row];
-    float[] a1 = a[row + 1];
-    float[] a2 = a[row + 2];
-    float[] a3 = a[row + 3];
-    float[] a4 = a[row + 4];
-    float[] a5 = a[row + 5];
-    FloatVector left0 = fromArray(FLOATS, c[row], column);
-    FloatVector right0 = fromArray(FLOATS, c[row], column + LANES);
-    FloatVector left1 = fromArray(FLOATS, c[row + 1], column);
-    FloatVector right1 = fromArray(FLOATS, c[row + 1], column + LANES);
-    FloatVector left2 = fromArray(FLOATS, c[row + 2], column);
-    FloatVector right2 = fromArray(FLOATS, c[row + 2], column + LANES);
-    FloatVector left3 = fromArray(FLOATS, c[row + 3], column);
-    FloatVector right3 = fromArray(FLOATS, c[row + 3], column + LANES);
-    FloatVector left4 = fromArray(FLOATS, c[row + 4], column);
-    FloatVector right4 = fromArray(FLOATS, c[row + 4], column + LANES);
-    FloatVector left5 = fromArray(FLOATS, c[row + 5], column);
-    FloatVector right5 = fromArray(FLOATS, c[row + 5], column + LANES);
-    FloatVector left = fromArray(FLOATS, panel, 0);
-    FloatVector right = fromArray(FLOATS, panel, LANES);
+  private static void tile(float[] inputs, int first, Panels panels, int panel, float[] sums, int at) {
+    MemorySegment memory = panels.memory().asSlice(panel * panels.step());
+    boolean halves = panels.type() == Panels.Type.BFLOAT16;
+    IntVector shift = IntVector.broadcast(INTS, halves ? 16 : 0);
+    IntVector mask = IntVector.broadcast(INTS, halves ? -1 << 16 : -1);
+    long second = halves ? 0 : Float.BYTES * LANES;
+    long inputBytes = panels.inputBytes();
+    int depth = panels.depth();
+    FloatVector left0 = fromArray(FLOATS, sums, at);
+    FloatVector right0 = fromArray(FLOATS, sums, at + LANES);
+    FloatVector left1 = fromArray(FLOATS, sums, at + STRIDE);
+    FloatVector right1 = fromArray(FLOATS, sums, at + STRIDE + LANES);
+    FloatVector left2 = fromArray(FLOATS, sums, at + 2 * STRIDE);
+    FloatVector right2 = fromArray(FLOATS, sums, at + 2 * STRIDE + LANES);
+    FloatVector left3 = fromArray(FLOATS, sums, at + 3 * STRIDE);
+    FloatVector right3 = fromArray(FLOATS, sums, at + 3 * STRIDE + LANES);
+    FloatVector left4 = fromArray(FLOATS, sums, at + 4 * STRIDE);
+    FloatVector right4 = fromArray(FLOATS, sums, at + 4 * STRIDE + LANES);
+    FloatVector left5 = fromArray(FLOATS, sums, at + 5 * STRIDE);
+    FloatVector right5 = fromArray(FLOATS, sums, at + 5 * STRIDE + LANES);
+    FloatVector left6 = fromArray(FLOATS, sums, at + 6 * STRIDE);
+    FloatVector right6 = fromArray(FLOATS, sums, at + 6 * STRIDE + LANES);
+    FloatVector left7 = fromArray(FLOATS, sums, at + 7 * STRIDE);
+    FloatVector right7 = fromArray(FLOATS, sums, at + 7 * STRIDE + LANES);
     for (int k = 0; k < depth; k++) {
-      FloatVector x = broadcast(FLOATS, a0[k]);
+      FloatVector left = (FloatVector) IntVector.fromMemorySegment(INTS, memory, k * inputBytes, ORDER).lanewise(LSHL, shift).reinterpretShape(FLOATS, 0);
+      FloatVector right = (FloatVector) IntVector.fromMemorySegment(INTS, memory, k * inputBytes + second, ORDER).and(mask).reinterpretShape(FLOATS, 0);
+      FloatVector x = broadcast(FLOATS, inputs[first + k]);
       left0 = x.fma(left, left0);
       right0 = x.fma(right, right0);
-      x = broadcast(FLOATS, a1[k]);
+      x = broadcast(FLOATS, inputs[first + k + STRIDE]);
       left1 = x.fma(left, left1);
       right1 = x.fma(right, right1);
-      x = broadcast(FLOATS, a2[k]);
+      x = broadcast(FLOATS, inputs[first + k + 2 * STRIDE]);
       left2 = x.fma(left, left2);
       right2 = x.fma(right, right2);
-      x = broadcast(FLOATS, a3[k]);
+      x = broadcast(FLOATS, inputs[first + k + 3 * STRIDE]);
       left3 = x.fma(left, left3);
       right3 = x.fma(right, right3);
-      x = broadcast(FLOATS, a4[k]);
+      if (TILE_ROWS == 8) {
+      x = broadcast(FLOATS, inputs[first + k + 4 * STRIDE]);
       left4 = x.fma(left, left4);
       right4 = x.fma(right, right4);
-      x = broadcast(FLOATS, a5[k]);
+      x = broadcast(FLOATS, inputs[first + k + 5 * STRIDE]);
       left5 = x.fma(left, left5);
       right5 = x.fma(right, right5);
-      left = fromArray(FLOATS, panel, k * WIDTH + WIDTH);
-      right = fromArray(FLOATS, panel, k * WIDTH + WIDTH + LANES);
+      x = broadcast(FLOATS, inputs[first + k + 6 * STRIDE]);
+      left6 = x.fma(left, left6);
+      right6 = x.fma(right, right6);
+      x = broadcast(FLOATS, inputs[first + k + 7 * STRIDE]);
+      left7 = x.fma(left, left7);
+      right7 = x.fma(right, right7);
+      }
     }
-    left0.intoArray(c[row], column);
-    right0.intoArray(c[row], column + LANES);
-    left1.intoArray(c[row + 1], column);
-    right1.intoArray(c[row + 1], column + LANES);
-    left2.intoArray(c[row + 2], column);
-    right2.intoArray(c[row + 2], column + LANES);
-    left3.intoArray(c[row + 3], column);
-    right3.intoArray(c[row + 3], column + LANES);
-    left4.intoArray(c[row + 4], column);
-    right4.intoArray(c[row + 4], column + LANES);
-    left5.intoArray(c[row + 5], column);
-    right5.intoArray(c[row + 5], column + LANES);
+    left0.intoArray(sums, at);
+    right0.intoArray(sums, at + LANES);
+    left1.intoArray(sums, at + STRIDE);
+    right1.intoArray(sums, at + STRIDE + LANES);
+    left2.intoArray(sums, at + 2 * STRIDE);
+    right2.intoArray(sums, at + 2 * STRIDE + LANES);
+    left3.intoArray(sums, at + 3 * STRIDE);
+    right3.intoArray(sums, at + 3 * STRIDE + LANES);
+    if (TILE_ROWS == 8) {
+    left4.intoArray(sums, at + 4 * STRIDE);
+    right4.intoArray(sums, at + 4 * STRIDE + LANES);
+    left5.intoArray(sums, at + 5 * STRIDE);
+    right5.intoArray(sums, at + 5 * STRIDE + LANES);
+    left6.intoArray(sums, at + 6 * STRIDE);
+    right6.intoArray(sums, at + 6 * STRIDE + LANES);
+    left7.intoArray(sums, at + 7 * STRIDE);
+    right7.intoArray(sums, at + 7 * STRIDE + LANES);
+    }
   }
 
-  @Override
-  public void spread(float[] values, float[][] panels, int count, int k) {
-    for (int p = 0; p < count; p++) {
-      float[] panel = panels[p];
-      fromArray(FLOATS, values, p * WIDTH).intoArray(panel, k * WIDTH);
-      fromArray(FLOATS, values, p * WIDTH + LANES).intoArray(panel, k * WIDTH + LANES);
+  /**
+   * One row by four panels, or by the last one again. It waits for the memory, which delivers four
+   * streams half as fast again as one.
+   */
+  private static void row(float[] inputs, Panels panels, int panel, float[] sums, int at) {
+    MemorySegment memory = panels.memory().asSlice(panel * panels.step());
+    boolean halves = panels.type() == Panels.Type.BFLOAT16;
+    IntVector shift = IntVector.broadcast(INTS, halves ? 16 : 0);
+    IntVector mask = IntVector.broadcast(INTS, halves ? -1 << 16 : -1);
+    long second = halves ? 0 : Float.BYTES * LANES;
+    long inputBytes = panels.inputBytes();
+    int depth = panels.depth();
+    long start1 = Math.min(1, panels.count() - 1 - panel) * panels.step();
+    long start2 = Math.min(2, panels.count() - 1 - panel) * panels.step();
+    long start3 = Math.min(3, panels.count() - 1 - panel) * panels.step();
+    FloatVector left0 = fromArray(FLOATS, sums, at);
+    FloatVector right0 = fromArray(FLOATS, sums, at + LANES);
+    FloatVector left1 = fromArray(FLOATS, sums, at + WIDTH);
+    FloatVector right1 = fromArray(FLOATS, sums, at + WIDTH + LANES);
+    FloatVector left2 = fromArray(FLOATS, sums, at + 2 * WIDTH);
+    FloatVector right2 = fromArray(FLOATS, sums, at + 2 * WIDTH + LANES);
+    FloatVector left3 = fromArray(FLOATS, sums, at + 3 * WIDTH);
+    FloatVector right3 = fromArray(FLOATS, sums, at + 3 * WIDTH + LANES);
+    for (int k = 0; k < depth; k++) {
+      FloatVector x = broadcast(FLOATS, inputs[k]);
+      long place = k * inputBytes;
+      left0 = x.fma(IntVector.fromMemorySegment(INTS, memory, place, ORDER).lanewise(LSHL, shift).reinterpretShape(FLOATS, 0), left0);
+      right0 = x.fma(IntVector.fromMemorySegment(INTS, memory, place + second, ORDER).and(mask).reinterpretShape(FLOATS, 0), right0);
+      place = start1 + k * inputBytes;
+      left1 = x.fma(IntVector.fromMemorySegment(INTS, memory, place, ORDER).lanewise(LSHL, shift).reinterpretShape(FLOATS, 0), left1);
+      right1 = x.fma(IntVector.fromMemorySegment(INTS, memory, place + second, ORDER).and(mask).reinterpretShape(FLOATS, 0), right1);
+      place = start2 + k * inputBytes;
+      left2 = x.fma(IntVector.fromMemorySegment(INTS, memory, place, ORDER).lanewise(LSHL, shift).reinterpretShape(FLOATS, 0), left2);
+      right2 = x.fma(IntVector.fromMemorySegment(INTS, memory, place + second, ORDER).and(mask).reinterpretShape(FLOATS, 0), right2);
+      place = start3 + k * inputBytes;
+      left3 = x.fma(IntVector.fromMemorySegment(INTS, memory, place, ORDER).lanewise(LSHL, shift).reinterpretShape(FLOATS, 0), left3);
+      right3 = x.fma(IntVector.fromMemorySegment(INTS, memory, place + second, ORDER).and(mask).reinterpretShape(FLOATS, 0), right3);
     }
+    left0.intoArray(sums, at);
+    right0.intoArray(sums, at + LANES);
+    left1.intoArray(sums, at + WIDTH);
+    right1.intoArray(sums, at + WIDTH + LANES);
+    left2.intoArray(sums, at + 2 * WIDTH);
+    right2.intoArray(sums, at + 2 * WIDTH + LANES);
+    left3.intoArray(sums, at + 3 * WIDTH);
+    right3.intoArray(sums, at + 3 * WIDTH + LANES);
+  }
+
+  /** As {@link #row}, for int8. */
+  private static void rowOfBytes(float[] inputs, Panels panels, int panel, float[] sums, int at) {
+    MemorySegment memory = panels.memory().asSlice(panel * panels.step());
+    int depth = panels.depth();
+    long start1 = Math.min(1, panels.count() - 1 - panel) * panels.step();
+    long start2 = Math.min(2, panels.count() - 1 - panel) * panels.step();
+    long start3 = Math.min(3, panels.count() - 1 - panel) * panels.step();
+    FloatVector left0 = fromArray(FLOATS, sums, at);
+    FloatVector right0 = fromArray(FLOATS, sums, at + LANES);
+    FloatVector left1 = fromArray(FLOATS, sums, at + WIDTH);
+    FloatVector right1 = fromArray(FLOATS, sums, at + WIDTH + LANES);
+    FloatVector left2 = fromArray(FLOATS, sums, at + 2 * WIDTH);
+    FloatVector right2 = fromArray(FLOATS, sums, at + 2 * WIDTH + LANES);
+    FloatVector left3 = fromArray(FLOATS, sums, at + 3 * WIDTH);
+    FloatVector right3 = fromArray(FLOATS, sums, at + 3 * WIDTH + LANES);
+    for (int k = 0; k < depth; k++) {
+      FloatVector x = broadcast(FLOATS, inputs[k]);
+      long place = (long) k * WIDTH;
+      left0 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place, ORDER).convertShape(B2F, FLOATS, 0), left0);
+      right0 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place + LANES, ORDER).convertShape(B2F, FLOATS, 0), right0);
+      place = start1 + (long) k * WIDTH;
+      left1 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place, ORDER).convertShape(B2F, FLOATS, 0), left1);
+      right1 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place + LANES, ORDER).convertShape(B2F, FLOATS, 0), right1);
+      place = start2 + (long) k * WIDTH;
+      left2 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place, ORDER).convertShape(B2F, FLOATS, 0), left2);
+      right2 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place + LANES, ORDER).convertShape(B2F, FLOATS, 0), right2);
+      place = start3 + (long) k * WIDTH;
+      left3 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place, ORDER).convertShape(B2F, FLOATS, 0), left3);
+      right3 = x.fma(ByteVector.fromMemorySegment(BYTES, memory, place + LANES, ORDER).convertShape(B2F, FLOATS, 0), right3);
+    }
+    left0.intoArray(sums, at);
+    right0.intoArray(sums, at + LANES);
+    left1.intoArray(sums, at + WIDTH);
+    right1.intoArray(sums, at + WIDTH + LANES);
+    left2.intoArray(sums, at + 2 * WIDTH);
+    right2.intoArray(sums, at + 2 * WIDTH + LANES);
+    left3.intoArray(sums, at + 3 * WIDTH);
+    right3.intoArray(sums, at + 3 * WIDTH + LANES);
+  }
+
+  /** One panel of int8 in bfloat16, which holds these integers exactly. */
+  private static Panels widened(Panels panels, int panel) {
+    MemorySegment memory = panels.memory().asSlice(panel * panels.step());
+    MemorySegment wide = WIDENED.get();
+    int depth = panels.depth();
+    for (int k = 0; k < depth; k++) {
+      long place = (long) k * WIDTH;
+      IntVector left = (IntVector) ByteVector.fromMemorySegment(BYTES, memory, place, ORDER).convertShape(B2F, FLOATS, 0).reinterpretShape(INTS, 0);
+      IntVector right = (IntVector) ByteVector.fromMemorySegment(BYTES, memory, place + LANES, ORDER).convertShape(B2F, FLOATS, 0).reinterpretShape(INTS, 0);
+      left.lanewise(LSHR, 16).or(right).intoMemorySegment(wide, 2 * place, ORDER);
+    }
+    return new Panels(wide, Panels.Type.BFLOAT16, 0, 1, depth);
   }
 
   @Override
@@ -188,79 +333,6 @@ final class SimdKernels extends PlainKernels {
       sum += x[i] * y[i];
     }
     return sum;
-  }
-
-  /**
-   * Copies four rows at a time to an array, where all of x meet them in the first-level cache. Java
-   * 17 loads vectors from an array several times faster than from native memory.
-   */
-  @Override
-  public void dots(float[][] x, NativeRows rows, float[][] into) {
-    int length = x[0].length;
-    int words = rows.bfloat16() ? length / 2 : length;
-    if (length % (rows.bfloat16() ? WIDTH : LANES) != 0
-        || rows.count() < 4
-        || (rows.first() | rows.step()) % Integer.BYTES != 0) {
-      super.dots(x, rows, into);
-      return;
-    }
-    float[][] low = new float[x.length][words];
-    float[][] high = rows.bfloat16() ? new float[x.length][words] : x;
-    for (int each = 0; rows.bfloat16() && each < x.length; each++) {
-      for (int i = 0; i < words; i++) {
-        low[each][i] = x[each][2 * i];
-        high[each][i] = x[each][2 * i + 1];
-      }
-    }
-    IntBuffer memory = rows.memory().asIntBuffer();
-    if (FOUR_ROWS.get().length < 4 * words) {
-      FOUR_ROWS.set(new int[4 * words]);
-    }
-    int[] four = FOUR_ROWS.get();
-    float[] lanes = new float[4 * LANES];
-    for (int done = 0; done < rows.count(); done += 4) {
-      int row = Math.min(done, rows.count() - 4);
-      for (int i = 0; i < 4; i++) {
-        memory.get(
-            (rows.first() + (row + i) * rows.step()) / Integer.BYTES, four, i * words, words);
-      }
-      for (int each = 0; each < x.length; each++) {
-        fourDots(low[each], high[each], four, rows.bfloat16() ? 16 : 0, lanes);
-        for (int i = 0; i < 4; i++) {
-          into[each][row + i] = total(lanes, i * LANES, LANES);
-        }
-      }
-    }
-  }
-
-  /** A word holds two bfloat16 values, or with the shift 0 one float, whose low factor is 0. */
-  private static void fourDots(float[] low, float[] high, int[] four, int shift, float[] lanes) {
-    IntVector upper = IntVector.broadcast(INTS, -1 << shift);
-    FloatVector sum0 = broadcast(FLOATS, 0f);
-    FloatVector sum1 = broadcast(FLOATS, 0f);
-    FloatVector sum2 = broadcast(FLOATS, 0f);
-    FloatVector sum3 = broadcast(FLOATS, 0f);
-    int apart = low.length;
-    for (int i = 0; i < apart; i += LANES) {
-      FloatVector a = fromArray(FLOATS, low, i);
-      FloatVector b = fromArray(FLOATS, high, i);
-      IntVector words = IntVector.fromArray(INTS, four, i);
-      sum0 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum0);
-      sum0 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum0);
-      words = IntVector.fromArray(INTS, four, i + apart);
-      sum1 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum1);
-      sum1 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum1);
-      words = IntVector.fromArray(INTS, four, i + 2 * apart);
-      sum2 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum2);
-      sum2 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum2);
-      words = IntVector.fromArray(INTS, four, i + 3 * apart);
-      sum3 = ((FloatVector) words.lanewise(LSHL, shift).reinterpretShape(FLOATS, 0)).fma(a, sum3);
-      sum3 = ((FloatVector) words.and(upper).reinterpretShape(FLOATS, 0)).fma(b, sum3);
-    }
-    sum0.intoArray(lanes, 0);
-    sum1.intoArray(lanes, LANES);
-    sum2.intoArray(lanes, 2 * LANES);
-    sum3.intoArray(lanes, 3 * LANES);
   }
 
   /** As 2^k · e^r for t = k · ln 2 + r, where r is small enough for a short series. */

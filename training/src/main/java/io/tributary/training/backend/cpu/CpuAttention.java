@@ -9,6 +9,7 @@ import io.tributary.training.backend.Sequence;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Transpose;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.kernels.Panels;
 import io.tributary.training.kernels.Simd;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,7 +71,8 @@ final class CpuAttention implements AttentionOps {
       this.first = first;
       int count = Math.min(TILE, sequence.tokens().length - first);
       this.radius = config.variant().attendsLocally(layer) ? localRadius : keysAndValues.rows;
-      this.firstKey = Math.max(0, sequence.firstPosition() + first - radius);
+      int oldest = Math.max(0, sequence.firstPosition() + first - radius);
+      this.firstKey = keysAndValues.isInPanels() ? oldest - oldest % Panels.WIDTH : oldest;
       int end =
           config.causal()
               ? sequence.firstPosition() + first + count

@@ -18,6 +18,8 @@ import io.tributary.training.backend.cpu.Matmuls.Term;
 import io.tributary.training.engine.ComputeThreads;
 import io.tributary.training.engine.LogitLoss;
 import io.tributary.training.engine.Precision;
+import io.tributary.training.kernels.Panels;
+import io.tributary.training.kernels.Simd;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ObjIntConsumer;
@@ -30,15 +32,18 @@ public final class CpuBackend implements Backend, RecordPacking {
   private final RotaryAngles angles;
   private final ScratchMatrices scratch = new ScratchMatrices();
   private final boolean packs;
+  private final boolean inPanels;
+  private boolean roundsFrozen;
   private Matmuls matmuls;
   private @Nullable Int8Matmuls int8;
 
   CpuBackend(TransformerConfig config, Matmuls matmuls, boolean generates) {
     this.config = config;
     this.matmuls = matmuls;
-    // Generation streams whole rows, and oneDNN packs the operands of bfloat16 itself.
+    // oneDNN packs the operands of bfloat16 itself.
     this.packs = !generates && matmuls instanceof BlasMatmuls;
-    this.parameters = new CpuParameters(generates, matmuls instanceof Bfloat16Matmuls);
+    this.inPanels = matmuls instanceof KernelMatmuls;
+    this.parameters = new CpuParameters(generates, inPanels, matmuls instanceof Bfloat16Matmuls);
     this.angles = new RotaryAngles(config);
   }
 
@@ -50,9 +55,17 @@ public final class CpuBackend implements Backend, RecordPacking {
     return backend;
   }
 
-  /** For a few tokens at a time, with parameters that do not change. */
-  public static CpuBackend forGeneration(TransformerConfig config) {
-    return new CpuBackend(config, DecodingMatmuls.open(), true);
+  /**
+   * For a few tokens at a time, with parameters that do not change.
+   *
+   * @param int8 whether the frozen matrices are rounded, where {@link Simd#available}
+   */
+  public static CpuBackend forGeneration(TransformerConfig config, boolean int8) {
+    CpuBackend backend =
+        new CpuBackend(
+            config, Processor.usesKernels() ? new KernelMatmuls() : Matmuls.open(), true);
+    backend.roundsFrozen = int8 && backend.inPanels;
+    return backend;
   }
 
   /** Another back end whose forward passes have the same bits. */
@@ -67,19 +80,58 @@ public final class CpuBackend implements Backend, RecordPacking {
 
   @Override
   public String device() {
-    return packs ? "cpu, packed" : "cpu";
+    return roundsFrozen ? "cpu, in int8" : inPanels ? "cpu, in panels" : packs ? "cpu, packed" : "cpu";
   }
 
   @Override
   public Tensor allocate(int rows, int columns, boolean bfloat16) {
-    return Matrix.allocate(rows, columns, bfloat16);
+    return inPanels && rows > 1
+        ? Matrix.inPanels(rows, columns, 0, typeOf(bfloat16))
+        : Matrix.allocate(rows, columns, bfloat16);
   }
 
   @Override
   public Tensor allocateFrozen(int rows, int columns, boolean bfloat16) {
+    if (roundsFrozen) {
+      return Matrix.allocate(rows, columns, bfloat16); // until it is finished
+    }
+    if (inPanels && rows > 1) {
+      return Matrix.inPanels(rows, columns, columns, typeOf(bfloat16));
+    }
     return packs && rows > 1
         ? Matrix.packed(rows, columns, bfloat16)
         : allocate(rows, columns, bfloat16);
+  }
+
+  @Override
+  public Tensor finishFrozen(Tensor written) {
+    Matrix exact = (Matrix) written;
+    if (!roundsFrozen || exact.rows == 1) {
+      return exact;
+    }
+    Matrix rounded = Matrix.inPanels(exact.rows, exact.columns, exact.columns, Panels.Type.INT8);
+    ComputeThreads.splitRows(
+        exact.rows,
+        exact.columns,
+        (from, to) -> rounded.rows(from, to - from).assign(exact.rows(from, to - from)));
+    exact.free();
+    return rounded;
+  }
+
+  private static Panels.Type typeOf(boolean bfloat16) {
+    return bfloat16 ? Panels.Type.BFLOAT16 : Panels.Type.FLOAT32;
+  }
+
+  @Override
+  public Tensor allocateCache(int positions, int columns) {
+    return inPanels
+        ? Matrix.inPanels(positions, columns, columns / 2, Panels.Type.FLOAT32)
+        : allocate(positions, columns, false);
+  }
+
+  @Override
+  public int spareRows(int rows) {
+    return inPanels ? Math.floorMod(-rows, Simd.KERNELS.tileRows()) : 0;
   }
 
   /** A BLAS is faster without a transpose, and many passes only go forward. */

@@ -6,6 +6,7 @@ import io.tributary.training.backend.Parameters;
 import io.tributary.training.backend.Tensor;
 import io.tributary.training.backend.Weight;
 import io.tributary.training.engine.ComputeThreads;
+import io.tributary.training.kernels.Panels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,15 +23,18 @@ final class CpuParameters implements Parameters {
   private final Storage.Borrowed gradient = new Storage.Borrowed();
   private final List<Copy> copies = new ArrayList<>();
   private final boolean copied;
+  private final boolean inPanels;
   private final boolean bfloat16;
 
   /**
    * None yet.
    *
    * @param copied true for generation, which copies the values once and has no gradient
+   * @param inPanels whether generation has our own kernel
    * @param bfloat16 whether the layers round their matrices, which the copies then do once for all
    */
-  CpuParameters(boolean copied, boolean bfloat16) {
+  CpuParameters(boolean copied, boolean inPanels, boolean bfloat16) {
+    this.inPanels = inPanels;
     this.copied = copied;
     this.bfloat16 = bfloat16;
   }
@@ -54,7 +58,12 @@ final class CpuParameters implements Parameters {
     if (!copied) {
       return new Weight(current, Matrix.within(gradient, tensor), false);
     }
-    Matrix own = Matrix.allocate(current.rows, current.columns);
+    // A tied head multiplies by the embedding's transpose.
+    int transposed = tensor.name().equals(ModelTensors.TOKEN_EMBEDDING) ? current.columns : 0;
+    Matrix own =
+        inPanels && current.rows > 1
+            ? Matrix.inPanels(current.rows, current.columns, transposed, Panels.Type.FLOAT32)
+            : Matrix.allocate(current.rows, current.columns);
     copies.add(new Copy(current, own));
     return new Weight(own, null, false);
   }

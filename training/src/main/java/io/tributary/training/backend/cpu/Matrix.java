@@ -3,7 +3,7 @@ package io.tributary.training.backend.cpu;
 import io.tributary.common.config.Checks;
 import io.tributary.common.tensor.TensorSpec;
 import io.tributary.training.backend.Tensor;
-import io.tributary.training.kernels.NativeRows;
+import io.tributary.training.kernels.Panels;
 import java.util.Arrays;
 import java.util.Objects;
 import org.bytedeco.javacpp.FloatPointer;
@@ -61,6 +61,13 @@ final class Matrix implements Tensor {
         new Tiles(memory.values, memory.offset, rows, columns), 0, rows, columns, columns);
   }
 
+  /** A second factor for our kernel; see {@link PanelStorage}. */
+  static Matrix inPanels(int rows, int columns, int transposedColumns, Panels.Type type) {
+    Checks.range("the number of values in a matrix", (long) rows * columns, 1, MAX_VALUES);
+    return new Matrix(
+        new PanelStorage(rows, columns, transposedColumns, type), 0, rows, columns, columns);
+  }
+
   /** Rows that lie a high power of two apart would push each other out of the cache. */
   static int stride(int columns) {
     return columns % 128 == 0 ? columns + LINE : columns;
@@ -101,6 +108,10 @@ final class Matrix implements Tensor {
     return values instanceof Tiles;
   }
 
+  boolean isInPanels() {
+    return values instanceof PanelStorage;
+  }
+
   /** Whether there is no gap between its rows. */
   boolean isDense() {
     return stride == columns;
@@ -116,15 +127,14 @@ final class Matrix implements Tensor {
     return values instanceof Storage.Bfloats;
   }
 
-  /** The rows for a kernel to read. They may span at most {@link NativeWindows#STEP} values. */
-  NativeRows inPlace() {
-    int size = isBfloat16() ? Short.BYTES : Float.BYTES;
-    return new NativeRows(
-        values.window(offset),
-        NativeWindows.index(offset) * size,
-        stride * size,
-        rows,
-        isBfloat16());
+  /** As our kernel's second factor, if it lies so. */
+  @Nullable Panels panels(boolean transposed) {
+    return values instanceof PanelStorage own ? own.panels(offset, rows, columns, transposed) : null;
+  }
+
+  /** The scales of the rows, if they are in int8. */
+  float[] scales() {
+    return ((PanelStorage) values).scales(offset, rows);
   }
 
   @Override
@@ -277,9 +287,18 @@ final class Matrix implements Tensor {
 
   Matrix assign(Matrix other) {
     boolean dense = stride == columns && other.stride == columns;
+    Objects.checkFromIndexSize(0, rows, other.rows);
+    if (dense
+        && offset == 0
+        && other.offset == 0
+        && values instanceof PanelStorage own
+        && other.values instanceof PanelStorage from
+        && own.isLike(from)) {
+      own.copyRows(from, rows);
+      return this;
+    }
     int run = dense ? Math.max(1, Math.min(rows, 1_024 / columns)) : 1;
     float[] spare = new float[run * columns];
-    Objects.checkFromIndexSize(0, rows, other.rows);
     for (int row = 0; row < rows; row += run) {
       Storage.copy(
           other.values,

@@ -14,7 +14,7 @@ import org.bytedeco.javacpp.ShortPointer;
  * time.
  */
 sealed interface Storage
-    permits Storage.Floats, Storage.Bfloats, Storage.Borrowed, Storage.Changed, Tiles {
+    permits Storage.Floats, Storage.Bfloats, Storage.Borrowed, Storage.Changed, PanelStorage, Tiles {
   void get(int first, float[] into, int at, int count);
 
   void put(int first, float[] from, int at, int count);
@@ -42,28 +42,17 @@ sealed interface Storage
     throw new IllegalStateException("the matrix is not in native memory");
   }
 
-  /** For a kernel: the {@link NativeWindows window} of a stretch that begins at this value. */
-  default ByteBuffer window(int first) {
-    throw new IllegalStateException("the matrix is not in native memory");
-  }
-
   default void free() {}
 
   /** Native memory, where the BLAS reads it in place. */
   final class Floats implements Storage {
     private final FloatPointer memory;
-    private final ByteBuffer[] bytes;
     private final FloatBuffer[] values;
 
     Floats(long size) {
       this.memory = new FloatPointer(size);
-      this.bytes = NativeWindows.over(memory, size, Float.BYTES);
+      ByteBuffer[] bytes = NativeWindows.over(memory, size, Float.BYTES);
       this.values = Stream.of(bytes).map(ByteBuffer::asFloatBuffer).toArray(FloatBuffer[]::new);
-    }
-
-    @Override
-    public ByteBuffer window(int first) {
-      return bytes[NativeWindows.window(first)];
     }
 
     @Override
@@ -93,18 +82,12 @@ sealed interface Storage
     private static final ThreadLocal<short[]> BITS =
         ThreadLocal.withInitial(() -> new short[PIECE]);
     private final ShortPointer memory;
-    private final ByteBuffer[] bytes;
     private final ShortBuffer[] values;
 
     Bfloats(long size) {
       this.memory = new ShortPointer(size);
-      this.bytes = NativeWindows.over(memory, size, Short.BYTES);
+      ByteBuffer[] bytes = NativeWindows.over(memory, size, Short.BYTES);
       this.values = Stream.of(bytes).map(ByteBuffer::asShortBuffer).toArray(ShortBuffer[]::new);
-    }
-
-    @Override
-    public ByteBuffer window(int first) {
-      return bytes[NativeWindows.window(first)];
     }
 
     @Override

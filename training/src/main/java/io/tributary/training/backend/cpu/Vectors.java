@@ -82,13 +82,18 @@ final class Vectors {
     return (n + Matrix.LINE - 1) & -Matrix.LINE;
   }
 
-  /** The softmax of a range of values, and zeros around it; x has a {@link #padded} length. */
+  /**
+   * The softmax of a range of values, and zeros around it; x has a {@link #padded} length. It is
+   * computed at the array's start, so its bits do not depend on where the range lies.
+   */
   static void maskedSoftmax(float[] x, int from, int to) {
-    int n = padded(to);
-    Arrays.fill(x, 0, from, x[from]); // so that no hidden value is the largest
-    KERNELS.exp(x, KERNELS.max(x, to), 1, n);
-    Arrays.fill(x, 0, from, 0);
-    Arrays.fill(x, to, x.length, 0);
+    int count = to - from;
+    int n = padded(count);
+    System.arraycopy(x, from, x, 0, count);
+    KERNELS.exp(x, KERNELS.max(x, count), 1, n);
+    Arrays.fill(x, count, x.length, 0);
     shiftAndScale(x, 0, (float) (1 / sum(x, n)), n);
+    System.arraycopy(x, 0, x, from, count);
+    Arrays.fill(x, 0, from, 0);
   }
 }
