@@ -999,16 +999,27 @@ def _plain(value: Any) -> Any:
     return value.tolist() if hasattr(value, "tolist") else str(value)
 
 
-def _answers(file: Path) -> "list[dict]":
-    """The rows that `tributary predict` has written, as JSON Lines or as CSV."""
+def _records(frame: Any) -> "list[dict]":
+    """A data frame's rows, with None for what is missing."""
+    names = list(frame.columns)
+    return [dict(zip(names, row)) for row in frame.astype(object).where(frame.notna(), None).to_numpy().tolist()]
+
+
+def _answers(file: Path, given: "list[dict] | None") -> "list[dict]":
+    """The rows that `tributary predict` has written, as JSON Lines or as CSV. The given inputs keep their types."""
     with open(file, encoding="utf-8", newline="") as lines:
         header = lines.readline()
         lines.seek(0)
         if header.rstrip().endswith("}"):
-            return [json.loads(line) for line in lines]
+            answers = [json.loads(line) for line in lines]
+            for answer, row in zip(answers, given if given and len(given) == len(answers) else []):
+                answer.pop(_ROW, None)
+                answer.update({f"input {k}" if f"input {k}" in answer else k: v for k, v in row.items()})
+            return answers
         names, *rows = csv.reader(lines, delimiter=header.rstrip()[-len(",note")])
     at = len(names) - 1 - names[::-1].index("prediction")
-    names[:at] = [f"input {name}" if name in names[at:] else name for name in names[:at]]
+    renamed = {name: f"input {name}" for name in names[:at] if name in names[at:]}
+    names[:at] = [renamed.get(name, name) for name in names[:at]]
     has_classes = names[at + 1].startswith("probability of ")
 
     def value(column: int, cell: str) -> "str | float | None":
@@ -1016,7 +1027,11 @@ def _answers(file: Path) -> "list[dict]":
             return float(cell.replace(",", ".")) if cell else None
         return re.sub(r"^'(?=\s*[-+=@])", "", cell)  # the apostrophe was for spreadsheets
 
-    return [{names[column]: value(column, cell) for column, cell in enumerate(row)} for row in rows]
+    if not given or len(given) != len(rows):
+        return [{names[column]: value(column, cell) for column, cell in enumerate(row)} for row in rows]
+    absent = dict.fromkeys((name for name in names[:at] if name != _ROW), "")
+    inputs = ({renamed.get(name, name): cell for name, cell in own.items()} for own in given) if renamed else given
+    return [absent | own | {names[c]: value(c, row[c]) for c in range(at, len(row))} for own, row in zip(inputs, rows)]
 
 
 class Run:
@@ -1093,24 +1108,19 @@ class Run:
         with tempfile.TemporaryDirectory() as scratch:
             file, rows = data, None
             if not isinstance(data, (str, os.PathLike)):
-                rows = data.astype(object).where(data.notna(), None).to_dict("records") if hasattr(data, "columns") else data
-                column = {**self._columns, **options}.get("text") or ("prompt" if self._chats(models) else "text")
-                rows = [{column: row} if isinstance(row, str) else row for row in rows]
+                rows = _records(data) if hasattr(data, "columns") else list(data)
+                if any(isinstance(row, str) for row in rows):
+                    column = {**self._columns, **options}.get("text") or ("prompt" if self._chats(models) else "text")
+                    rows = [{column: row} if isinstance(row, str) else row for row in rows]
                 if not rows or not all(isinstance(row, dict) for row in rows) or isinstance(data, dict):
                     raise Error(f"data is {data!r:.80} but must be a file, a data frame, or a list of dicts or of texts")
-                file = Path(scratch, "data.jsonl")
-                plain = (  # the reader would skip a row that is all empty
-                    {**{name: None if value != value else value for name, value in row.items()}, _ROW: number}
-                    for number, row in enumerate(rows)
-                )
-                file.write_text("".join(json.dumps(row, default=_plain) + "\n" for row in plain), encoding="utf-8")
+                file, encode = Path(scratch, "data.jsonl"), json.JSONEncoder(default=_plain, separators=(",", ":")).encode
+                plain = rows if hasattr(data, "columns") else ({k: None if v != v else v for k, v in row.items()} for row in rows)
+                lines = (encode({**row, _ROW: number}) + "\n" for number, row in enumerate(plain))  # no row is all empty
+                file.write_text("".join(lines), encoding="utf-8")
             out, flags = Path(scratch, "answers.jsonl"), _flags({**self._columns, **options})
             _call(["predict", f"--model={models}", f"--data={file}", f"--out={out}", *flags], result=out)
-            answers = _answers(out)
-        if rows is not None and len(rows) == len(answers):  # inputs keep their types
-            for answer, row in zip(answers, rows):
-                answer.pop(_ROW, None)
-                answer.update({f"input {k}" if f"input {k}" in answer else k: v for k, v in row.items()})
+            answers = _answers(out, rows)
         return type(data)(answers, index=data.index) if hasattr(data, "columns") else answers
 
     def generate(self, prompt: "str | list[str]", *, site: "str | None" = None, **options: Any) -> Any:

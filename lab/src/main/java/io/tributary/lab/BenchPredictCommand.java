@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -23,7 +22,7 @@ import picocli.CommandLine.Option;
     name = "predict",
     description = {
       "Classify texts by turns with transformers and ONNX Runtime, on all cores or TRIBUTARY_THREADS.",
-      "Prompts are answered by turns with transformers, and with a llama-server on the PATH that is built for this processor."
+      "Prompts are answered by turns with transformers."
     },
     footer = {
       "",
@@ -75,24 +74,14 @@ final class BenchPredictCommand extends Benchmark {
           result,
           out -> {
             out.printf(Locale.ROOT, "Tributary: %.1f s for %d prompts%n", ours, result.prompts());
-            for (var peer :
-                Stream.concat(
-                        Stream.of(result.transformers()), Stream.ofNullable(result.llamaCpp()))
-                    .toList()) {
-              out.printf(
-                  Locale.ROOT,
-                  "%s: %.1f s. We take %.2f of its time, and %d answers are the same.%n",
-                  peer.name(),
-                  peer.seconds(),
-                  ours / peer.seconds(),
-                  peer.same());
-            }
-            if (result.leftOut() != null) {
-              out.println(
-                  "llama.cpp is left out, because "
-                      + result.leftOut()
-                      + ". docs/benchmarks.md says how to build it.");
-            }
+            var peer = result.transformers();
+            out.printf(
+                Locale.ROOT,
+                "%s: %.1f s. We take %.2f of its time, and %d answers are the same.%n",
+                peer.name(),
+                peer.seconds(),
+                ours / peer.seconds(),
+                peer.same());
           });
     }
   }

@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
     })
 @NullMarked
 final class BenchServeCommand extends Benchmark {
-  /** The dialogues of a turn of one client. */
-  private static final int ALONE = 2;
+  /** The dialogues of one client, which has a turn for each. Eight clients have one each. */
+  private static final int ALONE = 4;
 
   @Option(
       names = "--llama-cpp",
@@ -62,10 +62,12 @@ final class BenchServeCommand extends Benchmark {
       names = "--dialogues",
       paramLabel = "FILE",
       description =
-          "JSON Lines with messages and tools, as OpenAI writes them; ten for each turn. Default: none are timed.")
+          "JSON Lines with messages and tools, as OpenAI writes them, of which twelve are drawn. Default: none are timed.")
   private @Nullable Path dialogues;
 
-  @Option(names = "--turns", description = "Timed turns of each side. Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--turns",
+      description = "Timed turns of each side, but for dialogues. Default: ${DEFAULT-VALUE}.")
   private int turns = 3;
 
   private record Result(Map<String, Map<String, Figures>> work, Map<String, Long> peakBytes) {}
@@ -86,8 +88,8 @@ final class BenchServeCommand extends Benchmark {
       work.put("eightWrite", servers.write(many, 32, turns));
       work.put("longPrompt", servers.read(turns));
       if (!talks.isEmpty()) {
-        work.put("oneTalks", servers.talk(talks.subList(0, ALONE * turns), 1, turns));
-        work.put("eightTalk", servers.talk(talks.subList(ALONE * turns, talks.size()), many, turns));
+        work.put("oneTalks", servers.talk(talks.subList(0, ALONE), 1, ALONE));
+        work.put("eightTalk", servers.talk(talks.subList(ALONE, talks.size()), many, 1));
       }
       Result result = new Result(work, servers.peakBytes());
       return print(result, out -> table(result, out));
@@ -95,15 +97,15 @@ final class BenchServeCommand extends Benchmark {
   }
 
   /** A file may be sorted by its tools, whose definitions the caches would then hold. */
-  private List<JsonNode> shuffled(Path file) throws IOException {
+  private static List<JsonNode> shuffled(Path file) throws IOException {
     Require.that(Files.isRegularFile(file), "--dialogues is " + file + ", which is no file");
     List<JsonNode> all =
         Json.MAPPER.readerFor(JsonNode.class).<JsonNode>readValues(file.toFile()).readAll();
     all.removeIf(row -> !row.path("messages").isArray());
-    int needed = (ALONE + ServerComparison.CLIENTS) * turns;
+    int needed = ALONE + ServerComparison.CLIENTS;
     Require.that(
         all.size() >= needed,
-        "%s has %d rows with messages but %d turns need %d".formatted(file, all.size(), turns, needed));
+        "%s has %d rows with messages but needs %d".formatted(file, all.size(), needed));
     Collections.shuffle(all, new Random(0));
     return all.subList(0, needed);
   }
@@ -118,16 +120,28 @@ final class BenchServeCommand extends Benchmark {
             "eightTalk", "eight clients, ms a dialogue");
     String columns = "%-30s %8s %8s %8s %8s %9s %9s %10s%n";
     out.printf(columns, "", "ours", "int8", "f16", "Q8_0", "ours/f16", "ours/Q8_0", "int8/Q8_0");
-    result.work.forEach(
-        (work, sides) ->
-            row(out, titles.getOrDefault(work, work), sides.values().stream().mapToDouble(Figures::millis).toArray()));
-    row(out, "peak memory, MB", result.peakBytes.values().stream().mapToDouble(bytes -> bytes / 1e6).toArray());
+    result.work.forEach((work, sides) ->
+        row(
+            out,
+            titles.getOrDefault(work, work),
+            sides.values().stream().mapToDouble(Figures::millis).toArray()));
+    row(
+        out,
+        "peak memory, MB",
+        result.peakBytes.values().stream().mapToDouble(bytes -> bytes / 1e6).toArray());
   }
 
   private static void row(PrintWriter out, String title, double[] sides) {
     out.printf(
         Locale.ROOT,
         "%-30s %8.1f %8.1f %8.1f %8.1f %9.2f %9.2f %10.2f%n",
-        title, sides[0], sides[1], sides[2], sides[3], sides[0] / sides[2], sides[0] / sides[3], sides[1] / sides[3]);
+        title,
+        sides[0],
+        sides[1],
+        sides[2],
+        sides[3],
+        sides[0] / sides[2],
+        sides[0] / sides[3],
+        sides[1] / sides[3]);
   }
 }

@@ -4,8 +4,8 @@ import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.model.ModelHome;
 import io.tributary.cli.model.ModelPath;
-import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.options.Int8Option;
+import io.tributary.cli.options.TableOptions;
 import io.tributary.cli.options.ThinkOption;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
@@ -291,10 +291,7 @@ final class EvaluateCommand extends Verb {
 
   private void generate(
       AskedModel asked, float @Nullable [] first, List<List<Question>> questions) {
-    AskedModel base =
-        first == null
-            ? null
-            : asked.with(first).thinking(false);
+    AskedModel base = first == null ? null : asked.with(first).thinking(false);
     samples.addAll(
         SampleAnswers.of(asked, base, questions.stream().map(List::getLast).toList(), progress));
     if (questions.isEmpty() || (answers != null && answers == 0)) {

@@ -91,7 +91,6 @@ final class ServedPredictor implements ServedModel {
   }
 
   private Object valueOf(Input input, JsonNode row, Fields fields) {
-    List<String> pair = pairIn(row).orElse(PAIR);
     return switch (input) {
       case ROW -> Json.MAPPER.convertValue(row, Map.class);
       case IMAGE -> image(fields.required(Trial.IMAGE, Fields::text));
@@ -103,10 +102,11 @@ final class ServedPredictor implements ServedModel {
                       ApiException.invalid(
                           Trial.TEXT, "is missing: add it, or first and second for a pair"))
               : fields.required(Trial.TEXT, Fields::text);
-      case PAIR ->
-          new TextPair(
-              fields.required(pair.get(0), Fields::text),
-              fields.required(pair.get(1), Fields::text));
+      case PAIR -> {
+        List<String> pair = pairIn(row).orElse(PAIR);
+        yield new TextPair(
+            fields.required(pair.get(0), Fields::text), fields.required(pair.get(1), Fields::text));
+      }
     };
   }
 

@@ -144,9 +144,10 @@ public final class Comparer {
       ScoringProgress progress) {
     AskedModel asked =
         new AskedModel(
-            Path.of(""),
-            ModelDescription.of(job.name(), 0, "0".repeat(64), reading.modelConfig()),
-            () -> weights).thinking(model.thinks() != null);
+                Path.of(""),
+                ModelDescription.of(job.name(), 0, "0".repeat(64), reading.modelConfig()),
+                () -> weights)
+            .thinking(model.thinks() != null);
     if (questions == null) {
       questions =
           AskedQuestions.draw(

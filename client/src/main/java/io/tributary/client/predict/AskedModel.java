@@ -51,7 +51,11 @@ import org.jspecify.annotations.Nullable;
  * @param int8 whether a language model generates with its base's matrices rounded
  */
 public record AskedModel(
-    Path path, ModelDescription description, Supplier<float[]> weights, @Nullable Boolean think, boolean int8) {
+    Path path,
+    ModelDescription description,
+    Supplier<float[]> weights,
+    @Nullable Boolean think,
+    boolean int8) {
   public AskedModel(Path path, ModelDescription description, Supplier<float[]> weights) {
     this(path, description, weights, null, false);
   }

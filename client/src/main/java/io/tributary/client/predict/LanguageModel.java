@@ -101,7 +101,9 @@ public final class LanguageModel implements AutoCloseable {
     this(
         model,
         tokenizerFile,
-        !cached ? DecodingEngines.uncached() : model.int8() ? DecodingEngines.inInt8() : DecodingEngines.cached(),
+        !cached
+            ? DecodingEngines.uncached()
+            : model.int8() ? DecodingEngines.inInt8() : DecodingEngines.cached(),
         ThreadsVariable.orAllCores());
   }
 

@@ -106,18 +106,17 @@ public final class HeadSums {
 
   /** Adds a training record. It has one target for each output, so a class is one-hot. */
   public void addTraining(float[] head, float[] vector, float[] targets, double weight) {
-    double[] extended = Dense.extended(vector);
+    RecordVector extended = RecordVector.of(vector);
     records++;
     if (census) {
-      squares += Dense.dot(vector, vector);
+      squares += extended.dot(vector);
       for (int row = 0; row < rows.length; row++) {
-        Dense.add(
-            rows[row], row < directions.length ? Dense.dot(directions[row], vector) : 1, extended);
+        extended.addTo(rows[row], row < directions.length ? extended.dot(directions[row]) : 1);
       }
       for (int output = 0; output < targets.length; output++) {
         byOutput[output] += weight * targets[output];
         if (targets[output] != 0 && shape.isLarge()) {
-          Dense.add(rowOf(output), weight * targets[output], extended);
+          extended.addTo(rowOf(output), weight * targets[output]);
         }
       }
       return;
@@ -130,16 +129,16 @@ public final class HeadSums {
       if (shape.isLarge()) {
         byOutput[output] += weight * curvature;
       } else if (curvature > NEGLIGIBLE || shape.link() != null) {
-        Dense.add(rows[answers.length + output], weight * curvature, extended);
+        extended.addTo(rows[answers.length + output], weight * curvature);
       }
-      Dense.add(rowOf(output), weight * (answer - targets[output]), extended);
+      extended.addTo(rowOf(output), weight * (answer - targets[output]));
     }
   }
 
   /** Adds a validation record, of which only the loss counts. */
   public void addValidation(float[] head, float[] vector, float[] targets, double weight) {
     validationRecords++;
-    validationLoss += weight * shape.predict(logits(head, Dense.extended(vector)), targets);
+    validationLoss += weight * shape.predict(logits(head, RecordVector.of(vector)), targets);
   }
 
   /** Counts records whose rows the caller computes, with their weighted loss. */
@@ -168,13 +167,13 @@ public final class HeadSums {
 
   /** Records share their head. Widening it for each would take most of an exchange's time. */
   @SuppressWarnings("ReferenceEquality")
-  private double[] logits(float[] head, double[] extended) {
+  private double[] logits(float[] head, RecordVector extended) {
     if (head != lastHead) {
       lastHead = head;
       widened = Dense.extended(head);
     }
     double[] logits = new double[shape.outputs()];
-    Arrays.setAll(logits, output -> Dense.dot(widened, shape.row(output), extended));
+    Arrays.setAll(logits, output -> extended.dot(widened, shape.row(output)));
     return logits;
   }
 

@@ -21,9 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** Answers the same prompts by turns with our Java API, and with peers on the model's exports. */
+/**
+ * Answers the same prompts by turns with our Java API, and with transformers on the model's export.
+ */
 public final class AnswerComparison {
   private static final int WARMING_PROMPTS = 16;
   private static final int MAX_TOKENS = 200;
@@ -40,18 +41,8 @@ public final class AnswerComparison {
    */
   public record Side(String name, double seconds, long same) {}
 
-  /**
-   * All sides, on so many prompts.
-   *
-   * @param llamaCpp null unless it is built for this processor
-   * @param leftOut why not
-   */
-  public record Result(
-      int prompts,
-      Side ours,
-      Side transformers,
-      @Nullable Side llamaCpp,
-      @Nullable String leftOut) {}
+  /** Both sides, on so many prompts. */
+  public record Result(int prompts, Side ours, Side transformers) {}
 
   /** Takes a trained chat model, and JSON Lines whose rows have a prompt. */
   public AnswerComparison(Path model, Path prompts, Path directory) {
@@ -65,36 +56,29 @@ public final class AnswerComparison {
     List<List<String>> plan = new ArrayList<>(Collections.nCopies(turns, prompts));
     plan.add(0, prompts.subList(0, Math.min(WARMING_PROMPTS, prompts.size())));
     Path file = Files.writeString(directory.resolve("turns.json"), Json.of(plan));
-    Path merged = export(ModelExport.Format.SAFETENSORS, WeightType.F32, "merged");
-    Path gguf = export(ModelExport.Format.GGUF, WeightType.F16, "model.gguf");
     try (var predictor =
             TrainedModel.open(model.path()).textPredictor(Prediction.Generation.class, MAX_TOKENS);
-        MeasuredProcess transformers = peer(python, "transformers", merged, file);
-        MeasuredProcess llama = peer(python, "llama.cpp", gguf, file)) {
+        MeasuredProcess transformers = peer(python, export(), file)) {
       List<JsonNode> ours = new ArrayList<>();
       List<JsonNode> ofTransformers = new ArrayList<>();
-      List<JsonNode> ofLlama = new ArrayList<>();
       for (List<String> turn : plan) {
         LiveLine.show("turn %s of %s".formatted(ours.size() + 1, plan.size()));
         ours.add(answer(predictor, turn));
-        ofLlama.add(llama.ask());
         ofTransformers.add(transformers.ask());
       }
       JsonNode expected = ours.get(1);
-      String leftOut = ofLlama.get(0).path("leftOut").textValue();
-      return new Result(
-          prompts.size(),
-          side(ours, expected),
-          side(ofTransformers, expected),
-          leftOut == null ? side(ofLlama, expected) : null,
-          leftOut);
+      return new Result(prompts.size(), side(ours, expected), side(ofTransformers, expected));
     }
   }
 
-  private Path export(ModelExport.Format format, WeightType type, String name) throws IOException {
+  private Path export() throws IOException {
     ModelDescription description = model.description();
-    Path out = directory.resolve(name);
-    ModelExport.plan(description, format, type, model.path().resolve(ModelDirectory.TOKENIZER_FILE))
+    Path out = directory.resolve("merged");
+    ModelExport.plan(
+            description,
+            ModelExport.Format.SAFETENSORS,
+            WeightType.F32,
+            model.path().resolve(ModelDirectory.TOKENIZER_FILE))
         .write(model.weights(description), out);
     return out;
   }
@@ -109,14 +93,13 @@ public final class AnswerComparison {
             "name", "Tributary", "seconds", (System.nanoTime() - began) / 1e9, "answers", answers));
   }
 
-  private MeasuredProcess peer(String python, String name, Path export, Path turns)
-      throws IOException {
+  private MeasuredProcess peer(String python, Path export, Path turns) throws IOException {
     int threads = ThreadsVariable.orAllCores();
     return new MeasuredProcess(
-        name,
+        "transformers",
         PyTorchPeer.builder(
             PyTorchPeer.command(
-                python, "answer_turns.py", Stream.of(name, export, turns, threads, MAX_TOKENS)),
+                python, "answer_turns.py", Stream.of(export, turns, threads, MAX_TOKENS)),
             threads),
         directory);
   }

@@ -24,13 +24,18 @@ final class Clients {
    */
   record Timing(double seconds, int units, int right) {}
 
+  /** A server's answer to a request in JSON. */
+  interface Api {
+    JsonNode post(String path, Object body) throws IOException, InterruptedException;
+  }
+
   private Clients() {}
 
   /**
    * Each client draws so many tokens, and asks again if a text ends early. Greedy text would repeat
    * itself, which makes drafts look better than they are.
    */
-  static Timing write(Server server, List<String> prompts, int tokens) throws InterruptedException {
+  static Timing write(Api server, List<String> prompts, int tokens) throws InterruptedException {
     long began = System.nanoTime();
     int written =
         together(
@@ -47,32 +52,45 @@ final class Clients {
     return new Timing(secondsSince(began), written, 0);
   }
 
-  static Timing read(Server server, String prompt) throws IOException, InterruptedException {
+  static Timing read(Api server, String prompt) throws IOException, InterruptedException {
     long began = System.nanoTime();
     int tokens = complete(server, prompt, 1, 0).required("prompt_tokens").asInt();
     return new Timing(secondsSince(began), tokens, 0);
   }
 
-  private static JsonNode complete(Server server, String prompt, int tokens, int seed)
+  private static JsonNode complete(Api server, String prompt, int tokens, int seed)
       throws IOException, InterruptedException {
     Map<String, Object> request =
         Map.of(
-            "prompt", prompt, "max_tokens", tokens, "seed", seed, "temperature", 0.8, "top_k", 40,
-            "top_p", 0.95, "min_p", 0);
+            "prompt",
+            prompt,
+            "max_tokens",
+            tokens,
+            "seed",
+            seed,
+            "temperature",
+            0.8,
+            "top_k",
+            40,
+            "top_p",
+            0.95,
+            "min_p",
+            0);
     return server.post("/v1/completions", request).required("usage");
   }
 
   /** Asks greedily for each answer of each dialogue, behind the file's earlier messages. */
-  static Timing talk(Server server, List<JsonNode> dialogues, int clients)
+  static Timing talk(Api server, List<JsonNode> dialogues, int clients)
       throws InterruptedException {
     long began = System.nanoTime();
     int right = together(clients, dialogues, dialogue -> talk(server, dialogue) ? 1 : 0);
     return new Timing(secondsSince(began), dialogues.size(), right);
   }
 
-  private static boolean talk(Server server, JsonNode dialogue)
+  private static boolean talk(Api server, JsonNode dialogue)
       throws IOException, InterruptedException {
-    ObjectNode request = Json.MAPPER.createObjectNode().put("temperature", 0).put("max_tokens", 100);
+    ObjectNode request =
+        Json.MAPPER.createObjectNode().put("temperature", 0).put("max_tokens", 100);
     request.set("tools", dialogue.path("tools").isArray() ? dialogue.get("tools") : null);
     var earlier = request.putArray("messages");
     boolean right = false;

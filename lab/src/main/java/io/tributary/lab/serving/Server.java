@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A child process that answers OpenAI's API on loopback. */
-final class Server implements AutoCloseable {
+final class Server implements Clients.Api, AutoCloseable {
   private static final Duration LONGEST = Duration.ofMinutes(20);
   private static final long LOOK_MILLIS = 100;
 
@@ -57,7 +57,8 @@ final class Server implements AutoCloseable {
     }
   }
 
-  JsonNode post(String path, Object body) throws IOException, InterruptedException {
+  @Override
+  public JsonNode post(String path, Object body) throws IOException, InterruptedException {
     HttpResponse<String> answer =
         send(
             request(path)

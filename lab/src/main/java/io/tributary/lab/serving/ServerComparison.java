@@ -8,7 +8,6 @@ import io.tributary.common.config.ThreadsVariable;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.lab.finetune.PlayData;
 import io.tributary.lab.serving.Clients.Timing;
-import io.tributary.lab.swarm.Median;
 import io.tributary.simulation.Launcher;
 import io.tributary.training.export.ModelExport;
 import io.tributary.training.export.WeightType;
@@ -34,7 +33,7 @@ public final class ServerComparison implements AutoCloseable {
   /**
    * A server's figures for one kind of work.
    *
-   * @param millis for a token, or for a dialogue: the median of the turns
+   * @param millis for a token, or for a dialogue: over all turns
    * @param right dialogues whose last call is the file's
    */
   public record Figures(double millis, int right) {}
@@ -70,7 +69,7 @@ public final class ServerComparison implements AutoCloseable {
     start("int8", List.of(program, "serve", "--model", model.toString(), "--int8"));
     start("f16", peer.serving(gguf, threads, CLIENTS));
     start("q8", peer.serving(peer.quantize(gguf), threads, CLIENTS));
-    byTurns("warming up", List.of(writing(1, 32), writing(CLIENTS, 32), reading()));
+    byTurns("warming up", List.of(reading(), writing(CLIENTS, 16), writing(1, 64), writing(1, 64)));
   }
 
   private void start(String name, List<String> command) throws IOException, InterruptedException {
@@ -83,7 +82,8 @@ public final class ServerComparison implements AutoCloseable {
   public Map<String, Figures> write(int clients, int tokens, int turns)
       throws IOException, InterruptedException {
     return byTurns(
-        clients + " writing", Stream.generate(() -> writing(clients, tokens)).limit(turns).toList());
+        clients + " writing",
+        Stream.generate(() -> writing(clients, tokens)).limit(turns).toList());
   }
 
   private Work writing(int clients, int tokens) {
@@ -125,17 +125,20 @@ public final class ServerComparison implements AutoCloseable {
     for (int turn = 0; turn < turns.size(); turn++) {
       for (Server server : servers) {
         LiveLine.show("%s, turn %d of %d: %s".formatted(what, turn + 1, turns.size(), server.name));
-        timings.computeIfAbsent(server.name, _ -> new ArrayList<>()).add(turns.get(turn).on(server));
+        timings
+            .computeIfAbsent(server.name, _ -> new ArrayList<>())
+            .add(turns.get(turn).on(server));
       }
     }
     Map<String, Figures> figures = new LinkedHashMap<>();
-    timings.forEach(
-        (name, all) ->
-            figures.put(
-                name,
-                new Figures(
-                    Median.of(all.stream().map(one -> 1e3 * one.seconds() / one.units()).toList()),
-                    all.stream().mapToInt(Timing::right).sum())));
+    timings.forEach((name, all) ->
+        figures.put(
+            name,
+            new Figures(
+                1e3
+                    * all.stream().mapToDouble(Timing::seconds).sum()
+                    / all.stream().mapToInt(Timing::units).sum(),
+                all.stream().mapToInt(Timing::right).sum())));
     return figures;
   }
 

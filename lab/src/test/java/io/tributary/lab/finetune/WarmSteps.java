@@ -17,12 +17,12 @@ import io.tributary.training.export.WeightType;
 import io.tributary.training.finetune.FineTuningEngine;
 import io.tributary.training.jobs.JobFiles;
 import io.tributary.training.kernels.Kernels;
-import io.tributary.training.kernels.NativeRows;
+import io.tributary.training.kernels.Panels;
 import io.tributary.training.kernels.Simd;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -70,10 +70,8 @@ public final class WarmSteps {
                 IntStream.range(0, 8).forEach(token -> decoder.step(new int[] {token}));
               });
     }
-    // A box for each vector would take more than the values do. Only dots copies its values.
-    kernels()
-        .forEach((name, call) ->
-            warmBytes(name, 5000, (name.startsWith("dots") ? 6L : 1L) * VALUES, call));
+    // A box for each vector would take more than the values do.
+    kernels().forEach((name, call) -> warmBytes(name, 5000, VALUES, call));
     System.out.printf(
         "Java %d on %s with %s: a warm LoRA step allocates %d KiB, and generating %d KiB%n",
         Runtime.version().feature(),
@@ -104,29 +102,17 @@ public final class WarmSteps {
     float[] x = new float[VALUES];
     float[] y = new float[VALUES];
     short[] bits = new short[VALUES];
-    int panels = VALUES / kernels.panelWidth();
-    float[][] rows = new float[panels][panels];
-    ByteBuffer memory = ByteBuffer.allocateDirect(16 * VALUES).order(ByteOrder.nativeOrder());
+    float[] rows = new float[Kernels.MAX_TILE_ROWS * Kernels.STRIDE];
+    MemorySegment memory = Arena.ofAuto().allocate(4L * VALUES, 64);
     Map<String, Runnable> calls = new LinkedHashMap<>();
-    calls.put("tile", () -> kernels.tile(rows, 0, x, panels - 1, rows, 0));
-    calls.put("spread", () -> kernels.spread(x, rows, panels, 0));
+    for (Panels.Type type : Panels.Type.values()) {
+      Panels panels = new Panels(memory, type, 0, 4, VALUES / Panels.WIDTH);
+      calls.put("a row of " + type, () -> kernels.multiply(rows, 1, panels, rows, 0));
+      calls.put("a tile of " + type, () -> kernels.multiply(rows, 2, panels, rows, 0));
+    }
     calls.put("sum", () -> kernels.sum(x, VALUES));
     calls.put("max", () -> kernels.max(x, VALUES));
     calls.put("dot", () -> kernels.dot(x, y, VALUES));
-    calls.put(
-        "dots of float32",
-        () ->
-            kernels.dots(
-                new float[][] {x},
-                new NativeRows(memory, 0, 4 * VALUES, 4, false),
-                new float[][] {y}));
-    calls.put(
-        "dots of bfloat16",
-        () ->
-            kernels.dots(
-                new float[][] {x},
-                new NativeRows(memory, 0, 2 * VALUES, 4, true),
-                new float[][] {y}));
     calls.put("exp", () -> kernels.exp(x, 0, -1, VALUES));
     calls.put("rotate", () -> kernels.rotate(x, 0, y, 1));
     calls.put("shiftAndScale", () -> kernels.shiftAndScale(x, 0, 1, VALUES));

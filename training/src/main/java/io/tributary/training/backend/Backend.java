@@ -37,7 +37,9 @@ public interface Backend extends AutoCloseable {
     return allocate(positions, columns, false);
   }
 
-  /** How many rows a step of generation can add at little cost, without changing any other's bits. */
+  /**
+   * How many rows a step of generation can add at little cost, without changing any other's bits.
+   */
   default int spareRows(int rows) {
     return 0;
   }

@@ -85,7 +85,9 @@ public final class TokenSampler {
   }
 
   private int drawFromRow(float[] row) {
-    return settings.temperature() == 0 ? likeliest(row) : candidatesOf(row).draw(random.nextDouble());
+    return settings.temperature() == 0
+        ? likeliest(row)
+        : candidatesOf(row).draw(random.nextDouble());
   }
 
   /** The distribution that is drawn from. */

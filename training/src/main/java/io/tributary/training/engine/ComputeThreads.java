@@ -138,7 +138,10 @@ public final class ComputeThreads {
   public static void share(int turns, Stretch loop) {
     int threads = Math.min(available(), turns);
     IntUnaryOperator endOf =
-        from -> threads == 1 ? turns : Math.min(turns, from + Math.max(1, (turns - from) / (threads + 1)));
+        from ->
+            threads == 1
+                ? turns
+                : Math.min(turns, from + Math.max(1, (turns - from) / (threads + 1)));
     AtomicInteger next = new AtomicInteger();
     split(
         0,

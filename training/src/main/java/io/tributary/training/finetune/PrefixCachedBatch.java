@@ -141,7 +141,8 @@ public final class PrefixCachedBatch implements RunningBatch {
   }
 
   /** The same with a cache of so many positions. */
-  public PrefixCachedBatch(TransformerConfig config, float[] parameters, boolean int8, long maxPositions) {
+  public PrefixCachedBatch(
+      TransformerConfig config, float[] parameters, boolean int8, long maxPositions) {
     MemoryNeed.toGenerate(config, 1, 1).require(1);
     this.config = config;
     this.positions = FineTunedDecoder.positions(config);

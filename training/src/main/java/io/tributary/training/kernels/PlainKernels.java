@@ -25,13 +25,21 @@ class PlainKernels implements Kernels {
     float[] weights = new float[Panels.WIDTH];
     for (int panel = 0; panel < panels.count(); panel++) {
       ByteBuffer bytes =
-          panels.memory().asSlice(panel * panels.step(), (long) panels.depth() * inputBytes).asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+          panels
+              .memory()
+              .asSlice(panel * panels.step(), (long) panels.depth() * inputBytes)
+              .asByteBuffer()
+              .order(ByteOrder.LITTLE_ENDIAN);
       for (int k = 0; k < panels.depth(); k++) {
         for (int j = 0; j < weights.length; j++) {
           weights[j] = type.read(bytes, k * inputBytes + type.place(j) * type.bytes);
         }
         for (int row = 0; row < rows; row++) {
-          fma(inputs[row * STRIDE + k], weights, sums, row * STRIDE + column + panel * Panels.WIDTH);
+          fma(
+              inputs[row * STRIDE + k],
+              weights,
+              sums,
+              row * STRIDE + column + panel * Panels.WIDTH);
         }
       }
     }

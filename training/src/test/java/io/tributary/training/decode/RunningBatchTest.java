@@ -12,6 +12,7 @@ import io.tributary.training.engine.RunningBatch;
 import io.tributary.training.finetune.FineTunedDecoder;
 import io.tributary.training.finetune.PrefixCachedBatch;
 import io.tributary.training.jobs.JobFiles;
+import io.tributary.training.kernels.Simd;
 import io.tributary.training.pretrained.TinyCheckpoints;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Texts that come and go are held against an engine that computes each alone, without a cache. */
 class RunningBatchTest {
+  /** Without the Vector API, a library multiplies, whose sums depend on the batch. */
+  private static final float EXACT = Simd.available() ? 0 : 1e-3f;
+
   private static TransformerConfig tuned;
   private static TransformerConfig wide; // the same with 4,096 positions
   private static float[] weights;
@@ -57,6 +61,8 @@ class RunningBatchTest {
     final List<float[]> logits = new ArrayList<>();
     boolean cancelled;
     int reused;
+    SplittableRandom guesses; // null drafts nothing
+    int wrongOneIn = 4;
 
     Scripted(int[] prompt, int[] answer, int vocabulary) {
       this.prompt = prompt;
@@ -96,6 +102,13 @@ class RunningBatchTest {
       }
       return hasEnded() ? DecodingEngine.IDLE : answer[logits.size() - 1];
     }
+
+    @Override
+    public int[] draft(int[] tokens, int max) {
+      return IntStream.range(logits.size(), logits.size() + (guesses == null ? 0 : max))
+          .map(i -> i < answer.length && guesses.nextInt(wrongOneIn) > 0 ? answer[i] : 21)
+          .toArray();
+    }
   }
 
   private static int[] tokens(SplittableRandom random, int count) {
@@ -107,7 +120,11 @@ class RunningBatchTest {
   }
 
   private static void play(
-      TextModelConfig config, float[] parameters, RunningBatch batch, long maxBytes) {
+      TextModelConfig config,
+      float[] parameters,
+      RunningBatch batch,
+      long maxBytes,
+      float tolerance) {
     SplittableRandom random = new SplittableRandom(1);
     int positions = FineTunedDecoder.positions(config);
     List<Scripted> texts = new ArrayList<>();
@@ -123,6 +140,7 @@ class RunningBatchTest {
                     beginning, tokens(random, random.nextInt(beginning.length == 0 ? 1 : 0, 12))),
                 tokens(random, random.nextInt(1, 24)),
                 config.vocabularySize()));
+        texts.getLast().guesses = texts.size() % 2 == 0 ? new SplittableRandom(texts.size()) : null;
         batch.add(texts.get(texts.size() - 1));
         texts.get(random.nextInt(texts.size())).cancelled |= random.nextInt(3) == 0;
       }
@@ -139,7 +157,7 @@ class RunningBatchTest {
               i == 0
                   ? alone.prefill(new int[][] {text.prompt})
                   : alone.step(new int[] {text.answer[i - 1]});
-          assertThat(text.logits.get(i)).containsExactly(expected, within(1e-3f));
+          assertThat(text.logits.get(i)).containsExactly(expected, within(tolerance));
         }
       }
     }
@@ -147,11 +165,12 @@ class RunningBatchTest {
 
   @ParameterizedTest
   @ValueSource(ints = {250, 100_000})
-  void sharedBeginningsAndAFullCacheChangeNoLogit(int maxPositions) {
+  void sharedBeginningsDraftsAndAFullCacheChangeNoBit(int maxPositions) {
     long perPosition =
         2L * Float.BYTES * tuned.keyValueHeads() * tuned.headWidth() * tuned.layers();
-    try (RunningBatch batch = new PrefixCachedBatch(tuned, weights, maxPositions)) {
-      play(tuned, weights, batch, maxPositions * perPosition);
+    try (RunningBatch batch =
+        new PrefixCachedBatch(tuned, weights, /* int8= */ false, maxPositions)) {
+      play(tuned, weights, batch, maxPositions * perPosition, EXACT);
     }
   }
 
@@ -164,7 +183,48 @@ class RunningBatchTest {
     float[] parameters = InitialWeights.create(config.layout(), 1);
     try (RunningBatch batch =
         new RestartedBatch(config, parameters, 24, DecodingEngines.cached())) {
-      play(config, parameters, batch, Long.MAX_VALUE);
+      play(config, parameters, batch, Long.MAX_VALUE, 1e-3f);
+    }
+  }
+
+  @Test
+  void rightDraftsSaveSteps() {
+    SplittableRandom random = new SplittableRandom(6);
+    Scripted text = new Scripted(tokens(random, 8), tokens(random, 25), tuned.vocabularySize());
+    text.guesses = random;
+    text.wrongOneIn = Integer.MAX_VALUE;
+    int steps = 0;
+    try (RunningBatch batch = new PrefixCachedBatch(tuned, weights, /* int8= */ false)) {
+      for (batch.add(text); !text.hasEnded(); steps++) {
+        batch.step();
+      }
+    }
+    assertThat(steps).isEqualTo(1 + 24 / Simd.KERNELS.tileRows());
+  }
+
+  @Test
+  void int8IsCloseToTheExactLogitsAndTheSameInAnyBatch() {
+    SplittableRandom random = new SplittableRandom(7);
+    int[] prompt = tokens(random, 70);
+    int[] answer = tokens(random, 5);
+    List<Scripted> texts =
+        IntStream.range(0, 3)
+            .mapToObj(_ -> new Scripted(prompt, answer, tuned.vocabularySize()))
+            .toList();
+    texts.getLast().guesses = random;
+    for (int i = 0; i < texts.size(); i++) {
+      try (RunningBatch batch = new PrefixCachedBatch(tuned, weights, /* int8= */ i > 0)) {
+        for (batch.add(texts.get(i)); !texts.get(i).hasEnded(); ) {
+          batch.step();
+        }
+      }
+    }
+    for (int i = 0; i < answer.length; i++) {
+      float[] exact = texts.get(0).logits.get(i);
+      assertThat(texts.get(1).logits.get(i))
+          .containsExactly(exact, within(0.05f * Simd.KERNELS.maxAbs(exact, exact.length)))
+          .containsExactly(texts.get(2).logits.get(i), within(EXACT))
+          .matches(rounded -> Arrays.equals(rounded, exact) != Simd.available());
     }
   }
 
@@ -178,7 +238,8 @@ class RunningBatchTest {
   void aShortQuestionTakesOneStepBesideLongPrompts(int maxPositions) {
     SplittableRandom random = new SplittableRandom(3);
     List<Scripted> texts = new ArrayList<>();
-    try (RunningBatch batch = new PrefixCachedBatch(wide, weights, maxPositions)) {
+    try (RunningBatch batch =
+        new PrefixCachedBatch(wide, weights, /* int8= */ false, maxPositions)) {
       IntStream.range(0, 3).forEach(i -> texts.add(asking(tokens(random, 1_600))));
       texts.forEach(batch::add);
       batch.step();
@@ -204,7 +265,7 @@ class RunningBatchTest {
   void aLongPromptHasHalfOfEachStepInAFloodOfShortOnes() {
     SplittableRandom random = new SplittableRandom(4);
     Scripted document = asking(tokens(random, 4 * 256));
-    try (RunningBatch batch = new PrefixCachedBatch(wide, weights)) {
+    try (RunningBatch batch = new PrefixCachedBatch(wide, weights, /* int8= */ false)) {
       batch.add(document);
       for (int step = 0; step < 4; step++) {
         assertThat(document.hasEnded()).isFalse();
@@ -219,7 +280,7 @@ class RunningBatchTest {
   void theNextTurnOfALongTalkIsAShortQuestion() {
     SplittableRandom random = new SplittableRandom(5);
     Scripted talk = asking(tokens(random, 1_500));
-    try (RunningBatch batch = new PrefixCachedBatch(wide, weights)) {
+    try (RunningBatch batch = new PrefixCachedBatch(wide, weights, /* int8= */ false)) {
       batch.add(talk);
       IntStream.range(0, 3).forEach(step -> batch.step());
       Scripted nextTurn = asking(joined(talk.prompt, tokens(random, 10)));
@@ -240,7 +301,7 @@ class RunningBatchTest {
                 new Scripted(
                     joined(system, new int[] {i, i}), tokens(random, 4), tuned.vocabularySize()))
             .toList();
-    try (RunningBatch batch = new PrefixCachedBatch(tuned, weights)) {
+    try (RunningBatch batch = new PrefixCachedBatch(tuned, weights, /* int8= */ false)) {
       texts.forEach(batch::add);
       IntStream.range(0, 5).forEach(step -> batch.step());
       assertThat(texts)

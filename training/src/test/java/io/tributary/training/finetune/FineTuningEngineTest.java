@@ -427,7 +427,7 @@ class FineTuningEngineTest {
   }
 
   private static Workspace workspace(TransformerConfig config) {
-    return new Workspace(config, CpuBackend.forGeneration(config));
+    return new Workspace(config, CpuBackend.forGeneration(config, /* int8= */ false));
   }
 
   @Test

@@ -3,13 +3,13 @@ package io.tributary.training.kernels;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -68,39 +68,43 @@ class KernelsTest {
   }
 
   @Property(seed = "1")
-  void dotsWithNativeRowsAreThoseOfDoubles(
-      @ForAll @IntRange(min = 1, max = 9) int count,
-      @ForAll @IntRange(min = 1, max = 8) int sixteens,
-      @ForAll @IntRange(min = 0, max = 2) int gap,
-      @ForAll boolean bfloat16) {
-    Random random = new Random(count);
-    int length = 16 * sixteens;
-    int size = bfloat16 ? Short.BYTES : Float.BYTES;
-    float[] stored = draw(random, count * (gap + length));
-    ByteBuffer memory =
-        ByteBuffer.allocateDirect(size * stored.length).order(ByteOrder.nativeOrder());
-    for (int i = 0; i < stored.length; i++) {
-      if (bfloat16) {
-        int bits = Float.floatToIntBits(stored[i]) >> 16;
-        memory.putShort(size * i, (short) bits);
-        stored[i] = Float.intBitsToFloat(bits << 16);
-      } else {
-        memory.putFloat(size * i, stored[i]);
+  void eachValueOfAMatmulIsOneChainOfFusedMultiplyAdds(
+      @ForAll @IntRange(min = 1, max = 17) int rows,
+      @ForAll @IntRange(min = 1, max = 6) int count,
+      @ForAll @IntRange(min = 1, max = 40) int depth,
+      @ForAll Panels.Type type) {
+    Random random = new Random(rows);
+    int step = (depth + 1) * Panels.WIDTH * type.bytes;
+    ByteBuffer memory = ByteBuffer.allocateDirect(count * step).order(ByteOrder.LITTLE_ENDIAN);
+    float[] inputs = draw(random, 24 * Kernels.STRIDE);
+    float[] before = draw(random, 24 * Kernels.STRIDE);
+    float[] expected = before.clone();
+    int columns = count * Panels.WIDTH;
+    for (int column = 0; column < columns; column++) {
+      for (int k = 0; k < depth; k++) {
+        int integer = random.nextInt(-127, 128); // each type holds it exactly
+        int at =
+            column / Panels.WIDTH * step
+                + (k * Panels.WIDTH + type.place(column % Panels.WIDTH)) * type.bytes;
+        switch (type) {
+          case FLOAT32 -> memory.putFloat(at, (float) integer);
+          case BFLOAT16 ->
+              memory.putShort(at, (short) (Float.floatToIntBits((float) integer) >> 16));
+          case INT8 -> memory.put(at, (byte) integer);
+        }
+        for (int first = 0; first < rows * Kernels.STRIDE; first += Kernels.STRIDE) {
+          expected[first + 3 + column] =
+              Math.fma(inputs[first + k], (float) integer, expected[first + 3 + column]);
+        }
       }
     }
-    float[][] x = {draw(random, length), draw(random, length), draw(random, length)};
+    Panels panels = new Panels(MemorySegment.ofBuffer(memory), type, step, count, depth);
     for (Kernels kernels : BOTH) {
-      float[][] dots = new float[x.length][count];
-      kernels.dots(
-          x, new NativeRows(memory, size * gap, size * (gap + length), count, bfloat16), dots);
-      for (int each = 0; each < x.length; each++) {
-        for (int row = 0; row < count; row++) {
-          double exact = 0;
-          for (int i = 0; i < length; i++) {
-            exact += (double) x[each][i] * stored[row * (gap + length) + gap + i];
-          }
-          assertThat((double) dots[each][row]).isCloseTo(exact, within(1e-4));
-        }
+      float[] sums = before.clone();
+      kernels.multiply(inputs, rows, panels, sums, 3);
+      for (int first = 0; first < rows * Kernels.STRIDE; first += Kernels.STRIDE) {
+        assertThat(Arrays.copyOfRange(sums, first, first + 3 + columns))
+            .isEqualTo(Arrays.copyOfRange(expected, first, first + 3 + columns));
       }
     }
   }
@@ -122,25 +126,6 @@ class KernelsTest {
             .isCloseTo(b * angles[i] - a * angles[half + i], within(1e-5));
       }
     }
-  }
-
-  @Test
-  void aTileHasTheBitsOfOneChainForEachValue() {
-    Kernels plain =
-        new PlainKernels() {
-          @Override
-          public int panelWidth() {
-            return Simd.KERNELS.panelWidth();
-          }
-        };
-    Random random = new Random(1);
-    float[][] a = Stream.generate(() -> draw(random, 40)).limit(7).toArray(float[][]::new);
-    float[] panel = draw(random, 41 * 32);
-    float[][] expected = new float[7][40];
-    float[][] found = new float[7][40];
-    plain.tile(a, 1, panel, 37, expected, 3);
-    Simd.KERNELS.tile(a, 1, panel, 37, found, 3);
-    assertThat(found).isDeepEqualTo(expected);
   }
 
   @Property(seed = "1")

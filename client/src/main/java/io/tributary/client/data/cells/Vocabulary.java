@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds a word in a list: as it is spelled, or else the only one that differs in letter case or
@@ -20,17 +21,20 @@ public final class Vocabulary {
   public static final int AMBIGUOUS = -2;
 
   private final Map<String, Integer> exact = new HashMap<>();
-  private final Map<String, Integer> loose = new HashMap<>();
+  private final List<String> words;
   private final UnaryOperator<String> exactKey;
   private final UnaryOperator<String> looseKey;
 
+  /** Made for the first word that is spelled otherwise, since it takes most of the time. */
+  private volatile @Nullable Map<String, Integer> loose;
+
   private Vocabulary(
       List<String> words, UnaryOperator<String> exactKey, UnaryOperator<String> looseKey) {
+    this.words = words;
     this.exactKey = exactKey;
     this.looseKey = looseKey;
     for (int i = 0; i < words.size(); i++) {
       exact.merge(words.get(i), i, (first, second) -> AMBIGUOUS);
-      loose.merge(looseKey.apply(words.get(i)), i, (first, second) -> AMBIGUOUS);
     }
     for (int i = 0; i < words.size(); i++) {
       exact.putIfAbsent(exactKey.apply(words.get(i)), i);
@@ -55,7 +59,21 @@ public final class Vocabulary {
   /** The word's place in the list, {@link #ABSENT} or {@link #AMBIGUOUS}. */
   public int indexOf(String word) {
     int at = exactIndexOf(word);
-    return at != ABSENT || loose.isEmpty() ? at : loose.getOrDefault(looseKey.apply(word), ABSENT);
+    return at != ABSENT || words.isEmpty()
+        ? at
+        : loose().getOrDefault(looseKey.apply(word), ABSENT);
+  }
+
+  private Map<String, Integer> loose() {
+    Map<String, Integer> known = loose;
+    if (known == null) {
+      known = new HashMap<>();
+      for (int i = 0; i < words.size(); i++) {
+        known.merge(looseKey.apply(words.get(i)), i, (first, second) -> AMBIGUOUS);
+      }
+      loose = known;
+    }
+    return known;
   }
 
   /** The same where letter case and spaces count. */

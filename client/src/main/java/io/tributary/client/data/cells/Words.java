@@ -58,7 +58,10 @@ public final class Words {
    * on it.
    */
   public static String key(String word) {
-    return WHOLE.matcher(Normalizer.normalize(word, Normalizer.Form.NFC)).replaceFirst("$1");
+    String composed = Normalizer.normalize(word, Normalizer.Form.NFC);
+    return composed.contains(".0") || composed.contains(",0")
+        ? WHOLE.matcher(composed).replaceFirst("$1")
+        : composed;
   }
 
   /**

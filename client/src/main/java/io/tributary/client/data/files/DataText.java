@@ -85,7 +85,13 @@ final class DataText extends Reader {
 
   /** Whether a text that was read leniently had bytes that its encoding does not have. */
   static boolean isDamaged(String text) {
-    return text.codePoints().anyMatch(code -> Character.getType(code) == Character.SURROGATE);
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))
+          && Character.isBmpCodePoint(text.codePointAt(i++))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The encoding in use, as {@code data.encoding} would name it. */

@@ -10,6 +10,7 @@ import io.tributary.common.wire.SiteCheck;
 import io.tributary.training.examples.HeldOutSplit;
 import io.tributary.training.examples.RecordPersons;
 import io.tributary.training.table.ScaledRows;
+import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -41,6 +43,7 @@ public final class TableExamples {
   private final int[] heldOut;
   private final TableConfig config;
   private final String objection;
+  private SoftReference<Object> derived = new SoftReference<>(null);
 
   /**
    * Reads some rows of a table for a job.
@@ -203,5 +206,15 @@ public final class TableExamples {
   /** What a coordinator may hear of it. */
   public SiteCheck check() {
     return objection == null ? reading.check() : Kinds.with(reading.check(), "refusal", objection);
+  }
+
+  /** What a caller makes of these examples, kept for the job's next task if memory allows. */
+  public synchronized <T> T derived(Class<T> kind, Supplier<T> make) {
+    Object known = derived.get();
+    if (!kind.isInstance(known)) {
+      known = make.get();
+      derived = new SoftReference<>(known);
+    }
+    return kind.cast(known);
   }
 }

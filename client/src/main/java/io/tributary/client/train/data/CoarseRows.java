@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A site's training rows as they may enter exact sums. The sum over a class, a value or a piece
@@ -39,6 +40,7 @@ public final class CoarseRows {
   private final List<RareCells> columns;
   private final int[] summed; // the kept rows, but for those that merging would misstate
   private final List<RareCells> ofSummed;
+  private @Nullable ScaledRows merged;
 
   /** Counts the persons of the rows. A least cell of 1 changes none. */
   public CoarseRows(TableConfig model, ScaledRows all, IntToLongFunction persons, int leastCell) {
@@ -151,7 +153,14 @@ public final class CoarseRows {
   }
 
   /** Returns the rows without those of small classes, and with their rare cells merged. */
-  public ScaledRows rows() {
+  public synchronized ScaledRows rows() {
+    if (merged == null) {
+      merged = mergedOnReading().assembled(model.inputs() + 1);
+    }
+    return merged;
+  }
+
+  private ScaledRows mergedOnReading() {
     return new ScaledRows(
         summed.length,
         (index, into) -> {
@@ -227,7 +236,7 @@ public final class CoarseRows {
 
   /** Says what is left out and merged, for the site's own eyes. */
   public Optional<String> summary() {
-    List<String> merged = merging().mapToObj(f -> model.features().get(f).name()).toList();
+    List<String> names = merging().mapToObj(f -> model.features().get(f).name()).toList();
     String classes =
         smallClasses.isEmpty()
             ? ""
@@ -237,10 +246,10 @@ public final class CoarseRows {
                     DataErrors.shown(
                         smallClasses.stream().mapToObj(model.label().classes()::get).toList()));
     String cells =
-        merged.isEmpty()
+        names.isEmpty()
             ? ""
             : "merge rare values in "
-                + DataErrors.shown(merged)
+                + DataErrors.shown(names)
                 + " with commoner ones, such as an extreme number with a less extreme one"
                 + (summed.length == kept.length
                     ? ""

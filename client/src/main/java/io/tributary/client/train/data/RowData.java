@@ -183,6 +183,10 @@ public class RowData extends Dataset {
     if (refusal != null) {
       throw new TaskRefusedException(refusal);
     }
+    return examples.derived(Split.OfRows.class, () -> splitOf(examples));
+  }
+
+  private Split.OfRows splitOf(TableExamples examples) {
     return new Split.OfRows(
         examples.config(),
         site.noisy(examples.training(), job),

@@ -31,7 +31,9 @@ import io.tributary.training.table.TableSums;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.IntToLongFunction;
 
@@ -114,10 +116,20 @@ public sealed interface Split {
    *
    * @param scaled the job's model with the scaling of the first site
    * @param persons the person of each training row
+   * @param coarsened what {@link #coarse} has made of these rows, which all exchanges of a job need
    */
   record OfRows(
-      TableConfig scaled, ScaledRows training, ScaledRows heldOut, IntToLongFunction persons)
+      TableConfig scaled,
+      ScaledRows training,
+      ScaledRows heldOut,
+      IntToLongFunction persons,
+      Map<List<Integer>, CoarseRows> coarsened)
       implements Split {
+    public OfRows(
+        TableConfig scaled, ScaledRows training, ScaledRows heldOut, IntToLongFunction persons) {
+      this(scaled, training, heldOut, persons, new ConcurrentHashMap<>());
+    }
+
     /** Takes each row as a person. */
     public OfRows(TableConfig scaled, ScaledRows training, ScaledRows heldOut) {
       this(scaled, training, heldOut, row -> row + 1L);
@@ -207,15 +219,13 @@ public sealed interface Split {
     /** Returns the training rows as they may enter exact sums, or refuses if too few are left. */
     public CoarseRows coarse(JobSpec job, int leastCell) {
       // Only the exchanges show what is small in the totals.
+      int pooled = Trait.POOLED_CELLS.holdsFor(job) ? PooledState.cells(job) : 0;
       CoarseRows coarse =
-          new CoarseRows(
-              scaled,
-              training,
-              persons,
-              leastCell,
-              Trait.POOLED_CELLS.holdsFor(job)
-                  ? Collections.nCopies(PooledState.cells(job), true)
-                  : List.of());
+          coarsened.computeIfAbsent(
+              List.of(leastCell, pooled),
+              _ ->
+                  new CoarseRows(
+                      scaled, training, persons, leastCell, Collections.nCopies(pooled, true)));
       Optional<String> refusal = coarse.refusal();
       if (refusal.isPresent()) {
         throw new TaskRefusedException(refusal.get(), Outlook.TOO_FEW_ROWS.cause(null));

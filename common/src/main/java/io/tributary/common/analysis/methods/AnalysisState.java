@@ -98,40 +98,49 @@ public final class AnalysisState {
 
   /** Reads the weights of a round from 1. */
   public static AnalysisState of(float[] weights) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(weights.length * FLOAT_HOLDS);
-    for (float value : weights) {
-      bytes.put((byte) ((int) value >> Short.SIZE)).putShort((short) (int) value);
-    }
     try {
+      byte[] header = part(weights, 0);
       return new AnalysisState(
-          ConfigReader.readJson(part(bytes.flip()), Header.class, "its header"), part(bytes));
+          ConfigReader.readJson(header, Header.class, "its header"),
+          part(weights, Integer.BYTES + header.length));
     } catch (UserErrorException | BufferUnderflowException e) {
       throw new IOException("the state of the analysis is not readable", e);
     }
   }
 
-  private static byte[] part(ByteBuffer bytes) {
-    int length = bytes.getInt();
-    if (length < 0 || length > bytes.remaining()) {
+  /**
+   * The bytes behind a length. Most of the weights are zeros behind both parts, and are not read.
+   */
+  private static byte[] part(float[] weights, int at) {
+    return bytes(
+        weights, at + Integer.BYTES, ByteBuffer.wrap(bytes(weights, at, Integer.BYTES)).getInt());
+  }
+
+  private static byte[] bytes(float[] weights, int first, int count) {
+    if (count < 0 || count > (long) weights.length * FLOAT_HOLDS - first) {
       throw new BufferUnderflowException();
     }
-    byte[] part = new byte[length];
-    bytes.get(part);
-    return part;
+    byte[] bytes = new byte[count];
+    for (int i = 0; i < count; i++) {
+      int later = FLOAT_HOLDS - 1 - (first + i) % FLOAT_HOLDS;
+      bytes[i] = (byte) ((int) weights[(first + i) / FLOAT_HOLDS] >> (later * Byte.SIZE));
+    }
+    return bytes;
   }
 
   /** This state as weights. */
   public float[] weights() {
     float[] weights = new float[floats(header.plan())];
     byte[] head = ConfigReader.toCanonicalJson(header);
+    int used = Math.ceilDiv(2 * Integer.BYTES + head.length + own.length, FLOAT_HOLDS);
     ByteBuffer bytes =
-        ByteBuffer.allocate(weights.length * FLOAT_HOLDS)
+        ByteBuffer.allocate(used * FLOAT_HOLDS)
             .putInt(head.length)
             .put(head)
             .putInt(own.length)
             .put(own)
             .clear();
-    for (int i = 0; i < weights.length; i++) {
+    for (int i = 0; i < used; i++) {
       weights[i] =
           (float)
               ((Byte.toUnsignedInt(bytes.get()) << Short.SIZE)

@@ -20,7 +20,8 @@ final class TreeRows {
 
   /** What some trees add up to in each row. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Margins(List<Double> base, List<TreeNode> trees, double[][] ofRows) {}
+  private record Margins(
+      List<Double> base, List<TreeNode> trees, double[][] ofRows, double[][] predictions) {}
 
   TreeRows(TreePlan plan, SiteRows all, IntPredicate chosen) {
     this.plan = plan;
@@ -97,12 +98,15 @@ final class TreeRows {
         || !known.base.equals(totals.base())
         || trees.size() < known.trees.size()
         || !trees.subList(0, known.trees.size()).equals(known.trees)) {
-      known = new Margins(totals.base(), List.of(), new double[count()][]);
+      known = new Margins(totals.base(), List.of(), new double[count()][], new double[0][]);
       Arrays.setAll(known.ofRows, row -> totals.margins());
     }
     List<TreeNode> fresh = trees.subList(known.trees.size(), trees.size());
-    margins.put(depth, new Margins(known.base, trees, known.ofRows));
+    if (fresh.isEmpty() && known.predictions.length == count()) {
+      return known.predictions; // of the round before, which grew another level of the same tree
+    }
     double[][] predictions = new double[count()][];
+    margins.put(depth, new Margins(known.base, trees, known.ofRows, predictions));
     for (int row = 0; row < predictions.length; row++) {
       Ensemble.add(fresh, values[row], known.ofRows[row]);
       predictions[row] = plan.loss.prediction(known.ofRows[row]);

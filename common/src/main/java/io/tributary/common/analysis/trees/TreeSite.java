@@ -5,6 +5,7 @@ import io.tributary.common.analysis.SiteRows;
 import io.tributary.common.analysis.SumWriter;
 import io.tributary.common.analysis.SumsRefusedException;
 import io.tributary.common.analysis.Verdict;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -141,6 +142,8 @@ final class TreeSite implements Analysis.Site<TreeState> {
   /** A {@link GradientSum} for each node of a level, covariate and bin. */
   private long[] histograms(TreeNode tree, int level, int output, double[][] fitted, double scale) {
     long[] words = new long[plan.nodeWords() << level];
+    int[] firstWords = new int[plan.columns];
+    Arrays.setAll(firstWords, c -> GradientSum.WORDS * plan.firstBin(c));
     for (int row = 0; row < bins.length; row++) {
       int node = tree.place(training.values[row], level);
       if (node < 0) {
@@ -149,14 +152,18 @@ final class TreeSite implements Analysis.Site<TreeState> {
       long gradient =
           GradientSum.fixed(plan.loss.gradient(fitted[row], training.labels[row], output) / scale);
       long hessian = Math.max(1, GradientSum.fixed(plan.loss.hessian(fitted[row], output)));
-      int first = node * plan.nodeWords();
-      for (int c = 0; c < plan.columns; c++) {
-        int at = first + GradientSum.WORDS * (plan.firstBin(c) + bins[row][c]);
-        words[at]++;
-        words[at + 1] += gradient;
-        words[at + 2] += hessian;
-      }
+      add(bins[row], firstWords, gradient, hessian, words, node * plan.nodeWords());
     }
     return words;
+  }
+
+  private static void add(
+      short[] bins, int[] firstWords, long gradient, long hessian, long[] words, int first) {
+    for (int c = 0; c < bins.length; c++) {
+      int at = first + firstWords[c] + GradientSum.WORDS * bins[c];
+      words[at]++;
+      words[at + 1] += gradient;
+      words[at + 2] += hessian;
+    }
   }
 }

@@ -80,7 +80,9 @@ public final class CpuBackend implements Backend, RecordPacking {
 
   @Override
   public String device() {
-    return roundsFrozen ? "cpu, in int8" : inPanels ? "cpu, in panels" : packs ? "cpu, packed" : "cpu";
+    return roundsFrozen
+        ? "cpu, in int8"
+        : inPanels ? "cpu, in panels" : packs ? "cpu, packed" : "cpu";
   }
 
   @Override

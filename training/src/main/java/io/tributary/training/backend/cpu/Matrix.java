@@ -129,7 +129,9 @@ final class Matrix implements Tensor {
 
   /** As our kernel's second factor, if it lies so. */
   @Nullable Panels panels(boolean transposed) {
-    return values instanceof PanelStorage own ? own.panels(offset, rows, columns, transposed) : null;
+    return values instanceof PanelStorage own
+        ? own.panels(offset, rows, columns, transposed)
+        : null;
   }
 
   /** The scales of the rows, if they are in int8. */

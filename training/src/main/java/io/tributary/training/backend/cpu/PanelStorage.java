@@ -41,8 +41,7 @@ final class PanelStorage implements Storage {
     this.transposedColumns = transposedColumns;
     this.type = type;
     this.scales = new float[type == Type.INT8 ? rows : 0];
-    long values =
-        padded(rows) * transposedColumns + padded(columns - transposedColumns) * rows;
+    long values = padded(rows) * transposedColumns + padded(columns - transposedColumns) * rows;
     this.owner = new BytePointer(values * type.bytes + CACHE_LINE).zero();
     this.memory =
         MemorySegment.ofAddress((owner.address() + CACHE_LINE - 1) & -CACHE_LINE)

@@ -14,7 +14,12 @@ import org.bytedeco.javacpp.ShortPointer;
  * time.
  */
 sealed interface Storage
-    permits Storage.Floats, Storage.Bfloats, Storage.Borrowed, Storage.Changed, PanelStorage, Tiles {
+    permits Storage.Floats,
+        Storage.Bfloats,
+        Storage.Borrowed,
+        Storage.Changed,
+        PanelStorage,
+        Tiles {
   void get(int first, float[] into, int at, int count);
 
   void put(int first, float[] from, int at, int count);

@@ -103,8 +103,7 @@ class MatmulsTest {
     try {
       for (int threads : new int[] {1, 3}) {
         ComputeThreads.useInJava(threads);
-        for (Matmuls each :
-            List.of(library, new RowwiseMatmuls(library), new DecodingMatmuls(library))) {
+        for (Matmuls each : List.of(library, new RowwiseMatmuls(library), new KernelMatmuls())) {
           check(each, value -> value);
         }
         check(library, value -> value, /* packed= */ true);

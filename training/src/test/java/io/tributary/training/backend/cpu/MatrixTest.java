@@ -24,7 +24,7 @@ class MatrixTest {
       for (int i = 0; i < 4 * firsts.length; i += 4) {
         Matrix four = embedding.rows(firsts[i / 4], 4);
         assertThat(four.row(1)).containsOnly(i + 1);
-        for (Matmuls matmuls : new Matmuls[] {Matmuls.open(), DecodingMatmuls.open()}) {
+        for (Matmuls matmuls : new Matmuls[] {Matmuls.open(), new KernelMatmuls()}) {
           matmuls.large(ones, four, Transpose.SECOND, 1f / 512, false, logits.clear());
           float unit = width / 512f;
           assertThat(logits.row(0))

@@ -1,0 +1,106 @@
+"""Times a process, a call over HTTP, or a page in Chromium."""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any
+
+LONGEST_SECONDS = 600
+
+
+@dataclass(frozen=True)
+class Timed:
+    seconds: float
+    peak_bytes: int = 0
+    printed: str = ""
+
+    def json(self) -> Any:
+        return json.loads(self.printed.splitlines()[-1])
+
+
+def process(*words: object) -> Timed:
+    """Its memory is the peak of its largest process."""
+    command = [str(word) for word in words]
+    with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as errors:
+        began = time.perf_counter()
+        child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=errors)
+        _, status, usage = os.wait4(child.pid, 0)
+        seconds, child.returncode = time.perf_counter() - began, os.waitstatus_to_exitcode(status)
+        out.seek(0)
+        errors.seek(0)
+        if child.returncode:
+            sys.exit(f"{out.read()[-2000:]}{errors.read()[-2000:]}{' '.join(command)[:200]} has failed")
+        return Timed(seconds, usage.ru_maxrss * 1024, out.read())
+
+
+def call(work: Callable[[], object]) -> Timed:
+    began = time.perf_counter()
+    work()
+    return Timed(time.perf_counter() - began)
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
+def http(port: int, path: str, body: object = None, token: str = "", method: str | None = None) -> Any:
+    """A text is sent as it is, and any other body as JSON."""
+    data = None if body is None else (body if isinstance(body, str) else json.dumps(body)).encode()
+    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
+    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers, method=method)
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=LONGEST_SECONDS) as answer:
+        return json.load(answer)
+
+
+def wait_for(ready: Callable[[], object]) -> None:
+    """A server that is still starting counts as not ready."""
+    deadline = time.monotonic() + LONGEST_SECONDS
+    while time.monotonic() < deadline:
+        try:
+            if ready():
+                return
+        except OSError:
+            pass
+        time.sleep(0.02)
+    sys.exit(f"nothing was ready within {LONGEST_SECONDS} s")
+
+
+@contextmanager
+def running(*words: object) -> Iterator[None]:
+    with subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as child:
+        try:
+            yield
+        finally:
+            child.terminate()
+
+
+@contextmanager
+def browser() -> Iterator[Callable[[str, str], Timed]]:
+    """Gives what opens an address, and waits until the page has an element."""
+    port = free_port()
+    options = ["--headless", "--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+    options += ["--no-sandbox"] if os.geteuid() == 0 else []
+    with running("chromedriver", f"--port={port}"):
+        wait_for(lambda: http(port, "/status"))
+        wishes = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": options}, "timeouts": {"implicit": 60_000}}}}
+        session = "/session/" + http(port, "/session", wishes)["value"]["sessionId"]
+
+        def show(address: str, selector: str) -> Timed:
+            http(port, session + "/url", {"url": "about:blank"})
+            element = {"using": "css selector", "value": selector}
+            return call(lambda: (http(port, session + "/url", {"url": address}), http(port, session + "/element", element)))
+
+        try:
+            yield show
+        finally:
+            http(port, session, method="DELETE")
