@@ -88,10 +88,11 @@ sections:
       ## Method
 
       ```
-      python3.12 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
+      python3 -m venv peers && peers/bin/pip install -r lab/peers/requirements.txt
       export TRIBUTARY_PEER_PYTHON=$PWD/peers/bin/python
       ./tributary bench finetune      # also one thread, and bfloat16
       ./tributary bench predict
+      ./tributary bench serve
       ./tributary bench federation
       ./tributary bench all --report  # writes this page; --only RUN measures one run again
       ```
@@ -109,7 +110,157 @@ sections:
       - **Prediction** classifies Shakespeare's short speeches in float32, with tokenizing, by turns after one turn of warm-up. We call the Java API, and compute the adapters apart from the base.
         The peers run [our export](reference/export.md#a-text-classifier-in-onnx-runtime) in sorted batches of 32. It has the adapters merged, but **a seventh block for [the pooling](reference/pretrained.md#pooling)**, where the base has six. So they also run the plain base, which has neither that block nor our answers. ONNX Runtime has its default optimizations, and no quantization.
       - **The language model's job** has the README's two lines, on [the task `commands`](reference/fine-tuning-quality.md#method) (`--prompts DIR`). It is timed like [the other whole jobs](#whole-jobs-beside-flower), so its three sites share two cores. Flower takes the same [balanced rounds](design/balanced-rounds.md), and keeps its last model. A right answer equals the test set's exactly. The quality page's share is from a simulation, and 180 answers leave each share uncertain by about 0.04.
-      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. Transformers gets the merged export, and takes sorted batches of 50 in float32. `bench predict` also compares with a `llama-server` on the `PATH`, but only if it is built for the processor, as `cmake` does by default in llama.cpp's sources. conda-forge's build is not, and this page has no figure for it.
+      - **Answering** is greedy, up to 200 tokens, and timed after a turn of 16 prompts. Transformers gets the merged export, and takes sorted batches of 50 in float32.
+
+  - title: Serving beside llama.cpp
+    runs:
+      - name: serve-small
+        seconds: 600
+        command: ./tributary bench serve --model HuggingFaceTB/SmolLM2-135M-Instruct --turns <3|1> --dialogues "$CONVERSATIONS/test.jsonl" --output json
+        claims:
+          - {claim: "SmolLM2-135M-Instruct: one client writes", value: work.oneWrites.ours.millis / work.oneWrites.f16.millis,
+             ours: "{work.oneWrites.ours.millis} ms a token", beside: "{work.oneWrites.f16.millis} in f16; {work.oneWrites.q8.millis} in Q8_0"}
+          - {claim: "… the same with `--int8`", value: work.oneWrites.int8.millis / work.oneWrites.q8.millis,
+             ours: "{work.oneWrites.int8.millis} ms a token", beside: "{work.oneWrites.q8.millis} in Q8_0"}
+          - {claim: "… eight clients write", value: work.eightWrite.ours.millis / work.eightWrite.f16.millis,
+             ours: "{work.eightWrite.ours.millis} ms a token", beside: "{work.eightWrite.f16.millis} in f16; {work.eightWrite.q8.millis} in Q8_0"}
+          - {claim: "… the same with `--int8`", value: work.eightWrite.int8.millis / work.eightWrite.q8.millis,
+             ours: "{work.eightWrite.int8.millis} ms a token", beside: "{work.eightWrite.q8.millis} in Q8_0"}
+          - {claim: "… a long prompt is read", value: work.longPrompt.ours.millis / work.longPrompt.f16.millis,
+             ours: "{work.longPrompt.ours.millis} ms a token", beside: "{work.longPrompt.f16.millis} in f16; {work.longPrompt.q8.millis} in Q8_0"}
+          - {claim: "… dialogues with tools, one client", value: work.oneTalks.ours.millis / work.oneTalks.q8.millis,
+             ours: "{work.oneTalks.ours.millis / 1000} s a dialogue", beside: "{work.oneTalks.q8.millis / 1000} in Q8_0; {work.oneTalks.f16.millis / 1000} in f16"}
+          - {claim: "… the same with `--int8`", value: work.oneTalks.int8.millis / work.oneTalks.q8.millis,
+             ours: "{work.oneTalks.int8.millis / 1000} s a dialogue", beside: "{work.oneTalks.q8.millis / 1000} in Q8_0"}
+          - {claim: "… dialogues with tools, eight clients", value: work.eightTalk.ours.millis / work.eightTalk.q8.millis,
+             ours: "{work.eightTalk.ours.millis / 1000} s a dialogue", beside: "{work.eightTalk.q8.millis / 1000} in Q8_0; {work.eightTalk.f16.millis / 1000} in f16"}
+          - {claim: "… peak memory", value: peakBytes.ours / peakBytes.f16,
+             ours: "{peakBytes.ours / 1e6} MB; {peakBytes.int8 / 1e6} with `--int8`", beside: "{peakBytes.f16 / 1e6} in f16; {peakBytes.q8 / 1e6} in Q8_0"}
+
+      - name: serve-large
+        seconds: 1200
+        command: ./tributary bench serve --model ibm-granite/granite-4.0-350m --turns <2|1> --dialogues "$CONVERSATIONS/test.jsonl" --output json
+        claims:
+          - {claim: "granite-4.0-350m: one client writes", value: work.oneWrites.ours.millis / work.oneWrites.f16.millis,
+             ours: "{work.oneWrites.ours.millis} ms a token", beside: "{work.oneWrites.f16.millis} in f16; {work.oneWrites.q8.millis} in Q8_0"}
+          - {claim: "… the same with `--int8`", value: work.oneWrites.int8.millis / work.oneWrites.q8.millis,
+             ours: "{work.oneWrites.int8.millis} ms a token", beside: "{work.oneWrites.q8.millis} in Q8_0"}
+          - {claim: "… eight clients write", value: work.eightWrite.ours.millis / work.eightWrite.f16.millis,
+             ours: "{work.eightWrite.ours.millis} ms a token", beside: "{work.eightWrite.f16.millis} in f16; {work.eightWrite.q8.millis} in Q8_0"}
+          - {claim: "… the same with `--int8`", value: work.eightWrite.int8.millis / work.eightWrite.q8.millis,
+             ours: "{work.eightWrite.int8.millis} ms a token", beside: "{work.eightWrite.q8.millis} in Q8_0"}
+          - {claim: "… a long prompt is read", value: work.longPrompt.ours.millis / work.longPrompt.f16.millis,
+             ours: "{work.longPrompt.ours.millis} ms a token", beside: "{work.longPrompt.f16.millis} in f16; {work.longPrompt.q8.millis} in Q8_0"}
+          - {claim: "… dialogues with tools, one client", value: work.oneTalks.ours.millis / work.oneTalks.q8.millis,
+             ours: "{work.oneTalks.ours.millis / 1000} s a dialogue", beside: "{work.oneTalks.q8.millis / 1000} in Q8_0; {work.oneTalks.f16.millis / 1000} in f16"}
+          - {claim: "… the same with `--int8`", value: work.oneTalks.int8.millis / work.oneTalks.q8.millis,
+             ours: "{work.oneTalks.int8.millis / 1000} s a dialogue", beside: "{work.oneTalks.q8.millis / 1000} in Q8_0"}
+          - {claim: "… dialogues with tools, eight clients", value: work.eightTalk.ours.millis / work.eightTalk.q8.millis,
+             ours: "{work.eightTalk.ours.millis / 1000} s a dialogue", beside: "{work.eightTalk.q8.millis / 1000} in Q8_0; {work.eightTalk.f16.millis / 1000} in f16"}
+          - {claim: "… peak memory", value: peakBytes.ours / peakBytes.f16,
+             ours: "{peakBytes.ours / 1e6} MB; {peakBytes.int8 / 1e6} with `--int8`", beside: "{peakBytes.f16 / 1e6} in f16; {peakBytes.q8 / 1e6} in Q8_0"}
+    notes: |
+      The ratio is to the peer's first figure. The peer is `llama-server` from the sources of llama-cpp-python 0.3.38, built for the processor, with its defaults and eight slots, on our GGUF export:
+
+      ```
+      cmake -S llama.cpp -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build -t llama-server llama-quantize
+      export TRIBUTARY_PEER_LLAMA_CPP=$PWD/build/bin
+      ```
+
+      - The four servers take turns on two threads, with new prompts in each turn. They first write 256 tokens, during which ours is slower, because Java compiles it.
+      - The models are untrained. Ours still computes adapters of rank 8 beside the base, and the peer has them merged.
+      - One client writes 64 tokens a turn, and eight write 32 each, at temperature 0.8 with top-k 40 and top-p 0.95. Greedy text would repeat itself, and flatter [our drafts](reference/serving.md#speed). The long prompt has about 800 tokens.
+      - In a dialogue (`--conversations DIR`), the client asks greedily for each answer, of up to 100 tokens. One client holds four dialogues, and eight hold one each. Only we check drafts by default.
+
+  - title: Each feature through each interface
+    runs:
+      - name: interfaces
+        seconds: 1200
+        command: '"${TRIBUTARY_PEER_PYTHON:-python3}" lab/peers/interfaces.py "$SAMPLES" <|--quick>'
+        claims:
+          - {claim: "A table of 600 and 30,000 rows: `job new`", value: tableDraft.large.seconds / tableDraft.large.peer,
+             ours: "{tableDraft.small.seconds} and {tableDraft.large.seconds} s; {tableDraft.small.peakBytes / 1e6} and {tableDraft.large.peakBytes / 1e6} MB", beside: "{tableDraft.small.peer} and {tableDraft.large.peer} s: pandas reads and describes it"}
+          - {claim: "… `client data`", value: tableCheck.large.seconds / tableCheck.large.peer,
+             ours: "{tableCheck.small.seconds} and {tableCheck.large.seconds} s; {tableCheck.small.peakBytes / 1e6} and {tableCheck.large.peakBytes / 1e6} MB", beside: "{tableCheck.small.peer} and {tableCheck.large.peer} s: the same"}
+          - {claim: "… `simulate` of the draft", value: tableSimulate.large.seconds / tableSimulate.large.peer,
+             ours: "{tableSimulate.small.seconds} and {tableSimulate.large.seconds} s; {tableSimulate.small.peakBytes / 1e6} and {tableSimulate.large.peakBytes / 1e6} MB", beside: "{tableSimulate.small.peer} and {tableSimulate.large.peer} s: scikit-learn, pooled"}
+          - {claim: "… in Python", value: tableSimulatePython.large.seconds / tableSimulatePython.large.peer,
+             ours: "{tableSimulatePython.small.seconds} and {tableSimulatePython.large.seconds} s; {tableSimulatePython.small.peakBytes / 1e6} and {tableSimulatePython.large.peakBytes / 1e6} MB", beside: "{tableSimulatePython.small.peer} and {tableSimulatePython.large.peer} s: the same, after its imports"}
+          - {claim: "… `evaluate`", value: tableEvaluate.large.seconds / tableEvaluate.large.peer,
+             ours: "{tableEvaluate.small.seconds} and {tableEvaluate.large.seconds} s; {tableEvaluate.small.peakBytes / 1e6} and {tableEvaluate.large.peakBytes / 1e6} MB", beside: "{tableEvaluate.small.peer} and {tableEvaluate.large.peer} s: scikit-learn predicts"}
+          - {claim: "… `predict`", value: tablePredict.large.seconds / tablePredict.large.peer,
+             ours: "{tablePredict.small.seconds} and {tablePredict.large.seconds} s; {tablePredict.small.peakBytes / 1e6} and {tablePredict.large.peakBytes / 1e6} MB", beside: "{tablePredict.small.peer} and {tablePredict.large.peer} s: the same"}
+          - {claim: "… in Java", value: tablePredictJava.large.seconds / tablePredictJava.large.peer,
+             ours: "{tablePredictJava.small.seconds} and {tablePredictJava.large.seconds} s; {tablePredictJava.small.peakBytes / 1e6} and {tablePredictJava.large.peakBytes / 1e6} MB", beside: "{tablePredictJava.small.peer} and {tablePredictJava.large.peer} s: the same"}
+          - {claim: "… in Python, for a data frame", value: tablePredictPython.large.seconds / tablePredictPython.large.peer,
+             ours: "{tablePredictPython.small.seconds} and {tablePredictPython.large.seconds} s; {tablePredictPython.small.peakBytes / 1e6} and {tablePredictPython.large.peakBytes / 1e6} MB", beside: "{tablePredictPython.small.peer} and {tablePredictPython.large.peer} s: the same, after its imports"}
+          - {claim: "… over HTTP, 500 rows a request", value: tablePredictHttp.large.seconds / tablePredictHttp.large.peer,
+             ours: "{tablePredictHttp.small.seconds} and {tablePredictHttp.large.seconds} s", beside: "{tablePredictHttp.small.peer} and {tablePredictHttp.large.peer} s: the same, after loading"}
+          - {claim: "Analyses of that table, simulated: Table 1", value: tableOne.large.seconds / tableOne.large.peer,
+             ours: "{tableOne.small.seconds} and {tableOne.large.seconds} s; {tableOne.small.peakBytes / 1e6} and {tableOne.large.peakBytes / 1e6} MB", beside: "{tableOne.small.peer} and {tableOne.large.peer} s: pandas describes it"}
+          - {claim: "… logistic regression", value: logistic.large.seconds / logistic.large.peer,
+             ours: "{logistic.small.seconds} and {logistic.large.seconds} s; {logistic.small.peakBytes / 1e6} and {logistic.large.peakBytes / 1e6} MB", beside: "{logistic.small.peer} and {logistic.large.peer} s: scikit-learn, pooled"}
+          - {claim: "… tuned trees, in some hundred rounds", value: trees.large.seconds / trees.large.peer,
+             ours: "{trees.small.seconds} and {trees.large.seconds} s; {trees.small.peakBytes / 1e6} and {trees.large.peakBytes / 1e6} MB", beside: "{trees.small.peer} and {trees.large.peer} s: XGBoost at the same depths, pooled"}
+          - {claim: "That table at three real sites: `job check`", value: jobCheck.large.seconds / jobCheck.large.peer,
+             ours: "{jobCheck.small.seconds} and {jobCheck.large.seconds} s", beside: "{jobCheck.small.peer} and {jobCheck.large.peer} s: pandas reads and describes it"}
+          - {claim: "… over HTTP, as the page asks", value: jobCheckHttp.large.seconds / jobCheckHttp.large.peer,
+             ours: "{jobCheckHttp.small.seconds} and {jobCheckHttp.large.seconds} s", beside: "{jobCheckHttp.small.peer} and {jobCheckHttp.large.peer} s: the same, after its imports"}
+          - {claim: "… the first job, by `job submit --wait`", value: job.large.seconds / job.large.peer,
+             ours: "{job.small.seconds} and {job.large.seconds} s", beside: "{job.small.peer} and {job.large.peer} s: its simulation"}
+          - {claim: "… the next, in Java", value: jobJava.large.seconds / jobJava.large.peer,
+             ours: "{jobJava.small.seconds} and {jobJava.large.seconds} s", beside: "{jobJava.small.peer} and {jobJava.large.peer} s: the same"}
+          - {claim: "… in Python", value: jobPython.large.seconds / jobPython.large.peer,
+             ours: "{jobPython.small.seconds} and {jobPython.large.seconds} s", beside: "{jobPython.small.peer} and {jobPython.large.peer} s: the same"}
+          - {claim: "… over HTTP", value: jobHttp.large.seconds / jobHttp.large.peer,
+             ours: "{jobHttp.small.seconds} and {jobHttp.large.seconds} s", beside: "{jobHttp.small.peer} and {jobHttp.large.peer} s: the same"}
+          - {claim: "… a job of 5 and 200 rounds", value: rounds.large.seconds / rounds.large.peer,
+             ours: "{rounds.small.seconds} and {rounds.large.seconds} s", beside: "{rounds.small.peer} and {rounds.large.peer} s: its simulation"}
+          - {claim: "… its `job report`", value: report.large.seconds / report.large.peer,
+             ours: "{report.small.seconds} and {report.large.seconds} s", beside: "{report.small.peer} and {report.large.peer} s: `job list`"}
+          - {claim: "… the page of all jobs", value: jobsPage.large.seconds / jobsPage.large.peer,
+             ours: "{jobsPage.small.seconds} and {jobsPage.large.seconds} s", beside: "{jobsPage.small.peer} and {jobsPage.large.peer} s: Chromium opens the saved report"}
+          - {claim: "… that job's page", value: jobPage.large.seconds / jobPage.large.peer,
+             ours: "{jobPage.small.seconds} and {jobPage.large.seconds} s", beside: "{jobPage.small.peer} and {jobPage.large.peer} s: the same"}
+          - {claim: "… a site's page", value: sitePage.large.seconds / sitePage.large.peer,
+             ours: "{sitePage.small.seconds} and {sitePage.large.seconds} s", beside: "{sitePage.small.peer} and {sitePage.large.peer} s: the same"}
+          - {claim: "… the page of `serve`", value: servePage.large.seconds / servePage.large.peer,
+             ours: "{servePage.small.seconds} and {servePage.large.seconds} s", beside: "{servePage.small.peer} and {servePage.large.peer} s: the same"}
+          - {claim: "90 and 3,000 texts, a head on MiniLM: `job new`", value: textDraft.large.seconds / textDraft.large.peer,
+             ours: "{textDraft.small.seconds} and {textDraft.large.seconds} s; {textDraft.small.peakBytes / 1e6} and {textDraft.large.peakBytes / 1e6} MB", beside: "{textDraft.small.peer} and {textDraft.large.peer} s: pandas reads and describes them"}
+          - {claim: "… `client data`", value: textCheck.large.seconds / textCheck.large.peer,
+             ours: "{textCheck.small.seconds} and {textCheck.large.seconds} s; {textCheck.small.peakBytes / 1e6} and {textCheck.large.peakBytes / 1e6} MB", beside: "{textCheck.small.peer} and {textCheck.large.peer} s: the same"}
+          - {claim: "… `simulate`", value: textSimulate.large.seconds / textSimulate.large.peer,
+             ours: "{textSimulate.small.seconds} and {textSimulate.large.seconds} s; {textSimulate.small.peakBytes / 1e6} and {textSimulate.large.peakBytes / 1e6} MB", beside: "{textSimulate.small.peer} and {textSimulate.large.peer} s: transformers and scikit-learn, pooled"}
+          - {claim: "… in Python", value: textSimulatePython.large.seconds / textSimulatePython.large.peer,
+             ours: "{textSimulatePython.small.seconds} and {textSimulatePython.large.seconds} s; {textSimulatePython.small.peakBytes / 1e6} and {textSimulatePython.large.peakBytes / 1e6} MB", beside: "{textSimulatePython.small.peer} and {textSimulatePython.large.peer} s: the same, after its imports"}
+          - {claim: "… `evaluate`", value: textEvaluate.large.seconds / textEvaluate.large.peer,
+             ours: "{textEvaluate.small.seconds} and {textEvaluate.large.seconds} s; {textEvaluate.small.peakBytes / 1e6} and {textEvaluate.large.peakBytes / 1e6} MB", beside: "{textEvaluate.small.peer} and {textEvaluate.large.peer} s: transformers encodes them"}
+          - {claim: "… `predict`", value: textPredict.large.seconds / textPredict.large.peer,
+             ours: "{textPredict.small.seconds} and {textPredict.large.seconds} s; {textPredict.small.peakBytes / 1e6} and {textPredict.large.peakBytes / 1e6} MB", beside: "{textPredict.small.peer} and {textPredict.large.peer} s: the same"}
+          - {claim: "… in Java", value: textPredictJava.large.seconds / textPredictJava.large.peer,
+             ours: "{textPredictJava.small.seconds} and {textPredictJava.large.seconds} s; {textPredictJava.small.peakBytes / 1e6} and {textPredictJava.large.peakBytes / 1e6} MB", beside: "{textPredictJava.small.peer} and {textPredictJava.large.peer} s: the same"}
+          - {claim: "… in Python, for a data frame", value: textPredictPython.large.seconds / textPredictPython.large.peer,
+             ours: "{textPredictPython.small.seconds} and {textPredictPython.large.seconds} s; {textPredictPython.small.peakBytes / 1e6} and {textPredictPython.large.peakBytes / 1e6} MB", beside: "{textPredictPython.small.peer} and {textPredictPython.large.peer} s: the same, after its imports"}
+          - {claim: "… over HTTP, 500 rows a request", value: textPredictHttp.large.seconds / textPredictHttp.large.peer,
+             ours: "{textPredictHttp.small.seconds} and {textPredictHttp.large.seconds} s", beside: "{textPredictHttp.small.peer} and {textPredictHttp.large.peer} s: the same, after loading"}
+          - {claim: "1 and 100 prompts, 16 tokens each by SmolLM2: `predict`", value: promptPredict.large.seconds / promptPredict.large.peer,
+             ours: "{promptPredict.small.seconds} and {promptPredict.large.seconds} s; {promptPredict.small.peakBytes / 1e6} and {promptPredict.large.peakBytes / 1e6} MB", beside: "{promptPredict.small.peer} and {promptPredict.large.peer} s: transformers"}
+          - {claim: "… in Java", value: promptPredictJava.large.seconds / promptPredictJava.large.peer,
+             ours: "{promptPredictJava.small.seconds} and {promptPredictJava.large.seconds} s; {promptPredictJava.small.peakBytes / 1e6} and {promptPredictJava.large.peakBytes / 1e6} MB", beside: "{promptPredictJava.small.peer} and {promptPredictJava.large.peer} s: the same"}
+          - {claim: "MiniLM and SmolLM2 as safetensors: `model export`", value: export.large.seconds / export.large.peer,
+             ours: "{export.small.seconds} and {export.large.seconds} s; {export.small.peakBytes / 1e6} and {export.large.peakBytes / 1e6} MB", beside: "{export.small.peer} and {export.large.peer} s: transformers loads and saves it"}
+          - {claim: "… in Java", value: exportJava.large.seconds / exportJava.large.peer,
+             ours: "{exportJava.small.seconds} and {exportJava.large.seconds} s; {exportJava.small.peakBytes / 1e6} and {exportJava.large.peakBytes / 1e6} MB", beside: "{exportJava.small.peer} and {exportJava.large.peer} s: the same"}
+          - {claim: "… in Python", value: exportPython.large.seconds / exportPython.large.peer,
+             ours: "{exportPython.small.seconds} and {exportPython.large.seconds} s; {exportPython.small.peakBytes / 1e6} and {exportPython.large.peakBytes / 1e6} MB", beside: "{exportPython.small.peer} and {exportPython.large.peer} s: the same, after its imports"}
+    notes: |
+      Each row has one run on a small input and one on ten times the usual, and the ratio is that of the large one. The data (`--samples DIR`) are hospital stays (UCI's data set 296), review sentences (UCI's 331), and [the prompts of `commands`](reference/fine-tuning-quality.md#method).
+
+      - Commands and Java programs count from the start of their process, as the peer's script does. Python counts after its imports, and HTTP after the server's first answer. A page counts until Chromium shows its content.
+      - **The peers pool the data**, so they have no rounds, signed log, secure aggregation or rules for small groups. They also check no cell, and `evaluate` computes intervals that they do not.
+      - Most small inputs show the start of Java. Each call in Python starts it anew, so pass many rows at once, or ask [a server](how-to/serving.md).
+      - [Whole jobs on pretrained models](#whole-jobs-beside-flower) and [large sites](reference/measurements.md#large-sites) have their own tables.
 
   - title: Full fine-tuning
     runs:

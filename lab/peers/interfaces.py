@@ -19,7 +19,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from interface_clocks import Timed, browser, call, free_port, http, process, running, wait_for
+from interface_clocks import (
+    Timed,
+    browser,
+    call,
+    free_port,
+    http,
+    process,
+    running,
+    wait_for,
+)
 from interface_peers import COVARIATES, LABEL, MAX_TOKENS
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -90,6 +90,12 @@ final class BenchAllCommand extends Verb {
       description = "sites/*.jsonl and test.jsonl, whose rows are conversations that call tools.")
   private Path conversations;
 
+  @Option(
+      names = "--samples",
+      paramLabel = "DIR",
+      description = "readmission/sites/*.csv, sentiment/*.csv and commands/six-sites/test.jsonl.")
+  private Path samples;
+
   @Option(names = "--checkout", hidden = true) // for tests
   private Path checkout = Path.of(System.getProperty("tributary.lab", "lab"), "..");
 
@@ -186,6 +192,10 @@ final class BenchAllCommand extends Verb {
       }
       if (run.command().contains("$CONVERSATIONS")) {
         variables.put("CONVERSATIONS", federation("conversations", conversations));
+      }
+      if (run.command().contains("$SAMPLES")) {
+        Require.that(samples != null && Files.isDirectory(samples), "it needs --samples DIR");
+        variables.put("SAMPLES", samples.toAbsolutePath().toString());
       }
       Process process = builder.start();
       scratch.endFirst(() -> {

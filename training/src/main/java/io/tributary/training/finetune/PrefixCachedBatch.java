@@ -47,6 +47,8 @@ public final class PrefixCachedBatch implements RunningBatch {
   /** Fewer common tokens save less than waiting for them or copying them costs. */
   private static final int WORTH_SHARING = 8;
 
+  private static final int MAX_DRAFT = 7;
+
   /** Bounds the search for a beginning. */
   private static final int MAX_KEPT = 64;
 
@@ -99,11 +101,11 @@ public final class PrefixCachedBatch implements RunningBatch {
     }
 
     long room() {
-      return tokens.length + (long) KeyValueCache.GROWTH;
+      return tokens.length + (long) MAX_DRAFT + KeyValueCache.GROWTH;
     }
 
     int[] draft(int spareRows) {
-      int max = Math.min(spareRows, positions - tokens.length);
+      int max = Math.min(Math.min(spareRows, MAX_DRAFT), positions - tokens.length);
       return max > 0 ? text.draft(tokens, max) : new int[0];
     }
 

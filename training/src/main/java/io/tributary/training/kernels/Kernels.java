@@ -29,8 +29,8 @@ public interface Kernels {
 
   /**
    * Adds inputs · panels to the sums, from a column on. Each value is one chain of fused
-   * multiply-adds, so its bits do not depend on its place or its neighbours. Spare rows up to a
-   * whole tile, and spare columns, become undefined.
+   * multiply-adds, so its bits do not depend on its place or its neighbours. The sums need {@link
+   * #MAX_TILE_ROWS} spare rows. Those and their spare columns become undefined.
    */
   void multiply(float[] inputs, int rows, Panels panels, float[] sums, int column);
 

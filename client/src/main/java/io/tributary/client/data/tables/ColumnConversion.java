@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,8 @@ public final class ColumnConversion {
 
   /** What a cell becomes if the job cannot read it. */
   static final float UNKNOWN = Float.POSITIVE_INFINITY;
+
+  private static final Pattern CODE = Pattern.compile("-?[0-9]{1,7}");
 
   private final Feature feature;
   private final DataSource.Column here;
@@ -94,7 +97,7 @@ public final class ColumnConversion {
     }
     if (feature.categorical() && !byRecord) {
       Stream.concat(known.stream(), here.values().keySet().stream())
-          .filter(code -> code.matches("-?[0-9]{1,7}") && values.indexOf(site.renamed(code)) >= 0)
+          .filter(code -> CODE.matcher(code).matches() && values.indexOf(site.renamed(code)) >= 0)
           .forEach(code ->
               byCode.merge(
                   Float.valueOf(code),

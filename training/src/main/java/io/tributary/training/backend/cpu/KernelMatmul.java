@@ -26,7 +26,7 @@ final class KernelMatmul {
   private static final ThreadLocal<KernelMatmul> OWN = ThreadLocal.withInitial(KernelMatmul::new);
 
   private final float[] inputs = new float[MAX_ROWS * STRIDE];
-  private final float[] sums = new float[MAX_ROWS * STRIDE];
+  private final float[] sums = new float[(MAX_ROWS + Kernels.MAX_TILE_ROWS) * STRIDE];
   private float[] unscaled = {}; // the sums over int8
   private @Nullable Matrix staged; // freed with its thread
 
