@@ -118,8 +118,9 @@ final class BenchServeCommand extends Benchmark {
             "longPrompt", "a long prompt, ms a token",
             "oneTalks", "one client, ms a dialogue",
             "eightTalk", "eight clients, ms a dialogue");
-    String columns = "%-30s %8s %8s %8s %8s %9s %9s %10s%n";
-    out.printf(columns, "", "ours", "int8", "f16", "Q8_0", "ours/f16", "ours/Q8_0", "int8/Q8_0");
+    out.printf(
+        "%-30s %8s %8s %8s %8s %9s %9s %10s%n",
+        "", "ours", "int8", "f16", "Q8_0", "ours/f16", "ours/Q8_0", "int8/Q8_0");
     result.work.forEach((work, sides) ->
         row(
             out,

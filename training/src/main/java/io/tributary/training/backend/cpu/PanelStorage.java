@@ -3,7 +3,6 @@ package io.tributary.training.backend.cpu;
 import static io.tributary.training.kernels.Panels.WIDTH;
 
 import io.tributary.training.kernels.Panels;
-import io.tributary.training.kernels.Panels.Type;
 import io.tributary.training.kernels.Simd;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -28,19 +27,19 @@ final class PanelStorage implements Storage {
   private final int rows;
   private final int columns;
   private final int transposedColumns;
-  private final Type type;
+  private final Panels.Type type;
   private final BytePointer owner;
   private final MemorySegment memory;
   private final float[] scales; // by row, for int8
 
   /** Begins with zeros: the kernel reads whole panels, and a subnormal number would slow it. */
   @SuppressWarnings("restricted") // JavaCPP counts the memory against the process's limit
-  PanelStorage(int rows, int columns, int transposedColumns, Type type) {
+  PanelStorage(int rows, int columns, int transposedColumns, Panels.Type type) {
     this.rows = rows;
     this.columns = columns;
     this.transposedColumns = transposedColumns;
     this.type = type;
-    this.scales = new float[type == Type.INT8 ? rows : 0];
+    this.scales = new float[type == Panels.Type.INT8 ? rows : 0];
     long values = padded(rows) * transposedColumns + padded(columns - transposedColumns) * rows;
     this.owner = new BytePointer(values * type.bytes + CACHE_LINE).zero();
     this.memory =
@@ -88,7 +87,7 @@ final class PanelStorage implements Storage {
     if (column < transposedColumns) {
       return transposedColumns - column;
     }
-    int even = type == Type.BFLOAT16 ? WIDTH / 2 : WIDTH;
+    int even = type == Panels.Type.BFLOAT16 ? WIDTH / 2 : WIDTH;
     return Math.min(columns - column, even - (column - transposedColumns) % even);
   }
 
@@ -111,7 +110,7 @@ final class PanelStorage implements Storage {
     for (int done = 0; done < count; ) {
       int column = (first + done) % columns;
       int n = Math.min(count - done, run(column));
-      float scale = type == Type.INT8 ? scales[(first + done) / columns] : 1;
+      float scale = type == Panels.Type.INT8 ? scales[(first + done) / columns] : 1;
       read(bytes(first + done, n), distance(column) * type.bytes, scale, into, at + done, n);
       done += n;
     }
@@ -176,7 +175,7 @@ final class PanelStorage implements Storage {
 
   /** The kernel's sums over int8 lack these factors of the rows from a value's on; else none. */
   float[] scales(int first, int height) {
-    return type == Type.INT8
+    return type == Panels.Type.INT8
         ? Arrays.copyOfRange(scales, first / columns, first / columns + height)
         : scales;
   }
@@ -186,7 +185,7 @@ final class PanelStorage implements Storage {
     return columns == other.columns
         && transposedColumns == other.transposedColumns
         && type == other.type
-        && type != Type.INT8;
+        && type != Panels.Type.INT8;
   }
 
   /** Copies the first rows of one that it {@link #isLike}, by whole panels where it can. */
