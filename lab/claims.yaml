@@ -170,7 +170,7 @@ sections:
       - The four servers take turns on two threads, with new prompts in each turn. They first write 256 tokens, during which ours is slower, because Java compiles it.
       - The models are untrained. Ours still computes adapters of rank 8 beside the base, and the peer has them merged.
       - One client writes 64 tokens a turn, and eight write 32 each, at temperature 0.8 with top-k 40 and top-p 0.95. Greedy text would repeat itself, and flatter [our drafts](reference/serving.md#speed). The long prompt has about 800 tokens.
-      - In a dialogue (`--conversations DIR`), the client asks greedily for each answer, of up to 100 tokens. One client holds four dialogues, and eight hold one each. Only we check drafts by default.
+      - In a dialogue (`--conversations DIR`), the client asks greedily for each answer, of up to 100 tokens. One client holds four dialogues, and eight hold one each. Only we check drafts by default. The first dialogue also pays for a server's first use of tools.
 
   - title: Each feature through each interface
     runs:
@@ -179,9 +179,9 @@ sections:
         command: '"${TRIBUTARY_PEER_PYTHON:-python3}" lab/peers/interfaces.py "$SAMPLES" <|--quick>'
         claims:
           - {claim: "A table of 600 and 30,000 rows: `job new`", value: tableDraft.large.seconds / tableDraft.large.peer,
-             ours: "{tableDraft.small.seconds} and {tableDraft.large.seconds} s; {tableDraft.small.peakBytes / 1e6} and {tableDraft.large.peakBytes / 1e6} MB", beside: "{tableDraft.small.peer} and {tableDraft.large.peer} s: pandas reads and describes it"}
+             ours: "{tableDraft.small.seconds} and {tableDraft.large.seconds} s", beside: "{tableDraft.small.peer} and {tableDraft.large.peer} s: pandas reads and describes it"}
           - {claim: "… `client data`", value: tableCheck.large.seconds / tableCheck.large.peer,
-             ours: "{tableCheck.small.seconds} and {tableCheck.large.seconds} s; {tableCheck.small.peakBytes / 1e6} and {tableCheck.large.peakBytes / 1e6} MB", beside: "{tableCheck.small.peer} and {tableCheck.large.peer} s: the same"}
+             ours: "{tableCheck.small.seconds} and {tableCheck.large.seconds} s", beside: "{tableCheck.small.peer} and {tableCheck.large.peer} s: the same"}
           - {claim: "… `simulate` of the draft", value: tableSimulate.large.seconds / tableSimulate.large.peer,
              ours: "{tableSimulate.small.seconds} and {tableSimulate.large.seconds} s; {tableSimulate.small.peakBytes / 1e6} and {tableSimulate.large.peakBytes / 1e6} MB", beside: "{tableSimulate.small.peer} and {tableSimulate.large.peer} s: scikit-learn, pooled"}
           - {claim: "… in Python", value: tableSimulatePython.large.seconds / tableSimulatePython.large.peer,
@@ -227,9 +227,9 @@ sections:
           - {claim: "… the page of `serve`", value: servePage.large.seconds / servePage.large.peer,
              ours: "{servePage.small.seconds} and {servePage.large.seconds} s", beside: "{servePage.small.peer} and {servePage.large.peer} s: the same"}
           - {claim: "90 and 3,000 texts, a head on MiniLM: `job new`", value: textDraft.large.seconds / textDraft.large.peer,
-             ours: "{textDraft.small.seconds} and {textDraft.large.seconds} s; {textDraft.small.peakBytes / 1e6} and {textDraft.large.peakBytes / 1e6} MB", beside: "{textDraft.small.peer} and {textDraft.large.peer} s: pandas reads and describes them"}
+             ours: "{textDraft.small.seconds} and {textDraft.large.seconds} s", beside: "{textDraft.small.peer} and {textDraft.large.peer} s: pandas reads and describes them"}
           - {claim: "… `client data`", value: textCheck.large.seconds / textCheck.large.peer,
-             ours: "{textCheck.small.seconds} and {textCheck.large.seconds} s; {textCheck.small.peakBytes / 1e6} and {textCheck.large.peakBytes / 1e6} MB", beside: "{textCheck.small.peer} and {textCheck.large.peer} s: the same"}
+             ours: "{textCheck.small.seconds} and {textCheck.large.seconds} s", beside: "{textCheck.small.peer} and {textCheck.large.peer} s: the same"}
           - {claim: "… `simulate`", value: textSimulate.large.seconds / textSimulate.large.peer,
              ours: "{textSimulate.small.seconds} and {textSimulate.large.seconds} s; {textSimulate.small.peakBytes / 1e6} and {textSimulate.large.peakBytes / 1e6} MB", beside: "{textSimulate.small.peer} and {textSimulate.large.peer} s: transformers and scikit-learn, pooled"}
           - {claim: "… in Python", value: textSimulatePython.large.seconds / textSimulatePython.large.peer,
@@ -249,7 +249,7 @@ sections:
           - {claim: "… in Java", value: promptPredictJava.large.seconds / promptPredictJava.large.peer,
              ours: "{promptPredictJava.small.seconds} and {promptPredictJava.large.seconds} s; {promptPredictJava.small.peakBytes / 1e6} and {promptPredictJava.large.peakBytes / 1e6} MB", beside: "{promptPredictJava.small.peer} and {promptPredictJava.large.peer} s: the same"}
           - {claim: "MiniLM and SmolLM2 as safetensors: `model export`", value: export.large.seconds / export.large.peer,
-             ours: "{export.small.seconds} and {export.large.seconds} s; {export.small.peakBytes / 1e6} and {export.large.peakBytes / 1e6} MB", beside: "{export.small.peer} and {export.large.peer} s: transformers loads and saves it"}
+             ours: "{export.small.seconds} and {export.large.seconds} s", beside: "{export.small.peer} and {export.large.peer} s: transformers loads and saves it"}
           - {claim: "… in Java", value: exportJava.large.seconds / exportJava.large.peer,
              ours: "{exportJava.small.seconds} and {exportJava.large.seconds} s; {exportJava.small.peakBytes / 1e6} and {exportJava.large.peakBytes / 1e6} MB", beside: "{exportJava.small.peer} and {exportJava.large.peer} s: the same"}
           - {claim: "… in Python", value: exportPython.large.seconds / exportPython.large.peer,

@@ -5,7 +5,6 @@ import os
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -14,6 +13,15 @@ from dataclasses import dataclass
 from typing import Any
 
 LONGEST_SECONDS = 600
+
+# A small process in between, because a child's peak of memory begins at its parent's.
+MEASURE = """
+import os, sys, time
+began = time.perf_counter()
+_, status, usage = os.wait4(os.posix_spawnp(sys.argv[1], sys.argv[1:], os.environ), 0)
+print(f"\\n{time.perf_counter() - began} {usage.ru_maxrss}", file=sys.stderr)
+sys.exit(status != 0)
+"""
 
 
 @dataclass(frozen=True)
@@ -29,16 +37,11 @@ class Timed:
 def process(*words: object) -> Timed:
     """Its memory is the peak of its largest process."""
     command = [str(word) for word in words]
-    with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as errors:
-        began = time.perf_counter()
-        child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=errors)
-        _, status, usage = os.wait4(child.pid, 0)
-        seconds, child.returncode = time.perf_counter() - began, os.waitstatus_to_exitcode(status)
-        out.seek(0)
-        errors.seek(0)
-        if child.returncode:
-            sys.exit(f"{out.read()[-2000:]}{errors.read()[-2000:]}{' '.join(command)[:200]} has failed")
-        return Timed(seconds, usage.ru_maxrss * 1024, out.read())
+    ended = subprocess.run([sys.executable, "-S", "-c", MEASURE, *command], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    if ended.returncode:
+        sys.exit(f"{ended.stdout[-2000:]}{ended.stderr[-2000:]}{' '.join(command)[:200]} has failed")
+    seconds, kibibytes = ended.stderr.splitlines()[-1].split()
+    return Timed(float(seconds), int(kibibytes) * 1024, ended.stdout)
 
 
 def call(work: Callable[[], object]) -> Timed:
