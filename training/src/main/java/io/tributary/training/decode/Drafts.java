@@ -44,7 +44,10 @@ final class Drafts {
     return Arrays.copyOfRange(all, tokens.length, length);
   }
 
-  /** Of the allowed tokens, the latest behind the longest match. */
+  /**
+   * Finds the earlier place that ends most like the text does now, and guesses the token that came
+   * next there. It skips tokens that the grammar forbids, and prefers the later of equal places.
+   */
   private static int next(int[] tokens, int length, TokenText.Reader reader, int neededMatch) {
     int best = TokenText.NO_TOKEN;
     int longest = 0;
