@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class PythonSite implements AutoCloseable {
   private static final Path SCRIPT = Path.of("..", "examples", "python", "wire_site.py");
   private static final List<String> PYTHONS =
-      List.of("python3", "/usr/bin/python3", "/usr/local/bin/python3", "/opt/homebrew/bin/python3");
+      List.of(System.getenv().getOrDefault("TRIBUTARY_TEST_PYTHON", "python3"), "/usr/bin/python3");
   private static final String CHECK =
       "import ssl, sys; sys.exit(sys.version_info < (3, 14) or not ssl.HAS_TLSv1_3)";
 

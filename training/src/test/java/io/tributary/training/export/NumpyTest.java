@@ -15,10 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -37,22 +35,13 @@ class NumpyTest {
   private static final Path SCRIPT =
       Path.of("src", "test", "resources", "export", "read_safetensors.py");
 
-  private static String python;
+  private static final String PYTHON = System.getenv("TRIBUTARY_TEST_PYTHON");
 
   @TempDir Path directory;
 
   @BeforeAll
-  static void findPython() throws IOException, InterruptedException {
-    List<String> places = new ArrayList<>(List.of("python3", "python"));
-    places.addAll(List.of("/usr/bin/python3", "/usr/local/bin/python3"));
-    for (String place : places) {
-      Optional<String> answer = run(List.of(place, "-c", "import numpy; print(numpy.__version__)"));
-      if (answer.isPresent()) {
-        python = place;
-        return;
-      }
-    }
-    assumeTrue(false, "no Python with NumPy among " + places);
+  static void needsPython() {
+    assumeTrue(PYTHON != null, "TRIBUTARY_TEST_PYTHON names no Python with NumPy");
   }
 
   @ParameterizedTest
@@ -81,10 +70,9 @@ class NumpyTest {
                 .map(tensor -> List.of(tensor.name(), tensor.offset(), tensor.shape()))
                 .toList());
     Path file = out.resolve("model.safetensors");
-    Optional<String> answer =
-        run(List.of(python, SCRIPT.toString(), family, file.toString(), vector.toString(), layout));
-    assertThat(answer).as("what NumPy says").isPresent();
-    JsonNode digests = json.readTree(answer.get());
+    JsonNode digests =
+        json.readTree(
+            run(PYTHON, SCRIPT.toString(), family, file.toString(), vector.toString(), layout));
     List<ExportTensor> tensors = HuggingFaceDirectory.tensors(Twin.of(config), config, weights);
     assertThat(digests).hasSize(tensors.size());
     for (ExportTensor tensor : tensors) {
@@ -103,26 +91,13 @@ class NumpyTest {
     }
   }
 
-  /** What a command prints, if it ends well. */
-  private static Optional<String> run(List<String> command)
-      throws IOException, InterruptedException {
-    Path log = Files.createTempFile("python", ".log");
-    try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectOutput(log.toFile())
-              .redirectErrorStream(true)
-              .start();
-      assertThat(process.waitFor(120, TimeUnit.SECONDS)).as("%s ends", command).isTrue();
-      String said = Files.readString(log, StandardCharsets.UTF_8);
-      if (process.exitValue() != 0 && command.contains(SCRIPT.toString())) {
-        throw new AssertionError(said);
-      }
-      return process.exitValue() == 0 ? Optional.of(said) : Optional.empty();
-    } catch (IOException e) {
-      return Optional.empty(); // no such command
-    } finally {
-      Files.deleteIfExists(log);
-    }
+  private String run(String... command) throws IOException, InterruptedException {
+    Path log = directory.resolve("python.log");
+    Process process =
+        new ProcessBuilder(command).redirectOutput(log.toFile()).redirectErrorStream(true).start();
+    assertThat(process.waitFor(120, TimeUnit.SECONDS)).as("Python ends").isTrue();
+    String said = Files.readString(log, StandardCharsets.UTF_8);
+    assertThat(process.exitValue()).as(said).isZero();
+    return said;
   }
 }
