@@ -164,6 +164,19 @@ public final class SiteRegister {
     });
   }
 
+  /** Withdraws an invitation that nobody has used. A site of that name keeps its key. */
+  public void withdrawInvitation(SiteName site) {
+    var _ =
+        files.writing(() -> {
+          if (invitations.find(site).filter(open -> open.key().equals(UNUSED)).isEmpty()) {
+            throw refused(
+                "nothing was withdrawn, because the invitation of %s has been used or has expired: revoke the site if it should not have joined"
+                    .formatted(site));
+          }
+          return invitations.withdraw(site);
+        });
+  }
+
   /** Whether any invitation is open. */
   public boolean invites() {
     return RegisterFiles.sites(files.invitations(), ".open").stream()

@@ -2,6 +2,8 @@ package io.tributary.cli.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
 import io.tributary.cli.Noun;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
@@ -68,7 +70,7 @@ final class ClientCommand extends Noun {
         JoinCommand.class,
         Start.class,
         SitePageCommand.class,
-        ListJobs.class,
+        SiteJobsCommand.class,
         Explain.class,
         Approve.class,
         Refuse.class,
@@ -227,17 +229,25 @@ final class ClientCommand extends Noun {
       if (question != null) {
         notes.add(0, "The job waits for an approval, because " + question + ".");
       }
+      Optional<JobRecord> record =
+          Optional.ofNullable(approvals)
+              .flatMap(kept -> new JobHistory(site, kept).find(digest, site.readAccount()));
+      record
+          .filter(offer -> !offer.decisions().isEmpty())
+          .ifPresent(offer -> notes.add(0, "So far: " + OneLine.ofEach(offer.decided()) + "."));
       String submittedBy = approvals == null ? null : approvals.find(digest).submittedBy();
+      Double spent = record.map(JobRecord::epsilon).orElse(null);
       output.printCanonical(
           explanation,
           out -> {
-            out.println(ReviewOpening.text(spec, submittedBy, explanation));
+            out.println(ReviewOpening.text(spec, submittedBy, explanation, spent));
             notes.forEach(note -> out.printf("%s%n%n", note));
             if (approvals != null) {
               out.printf(
                   "The job itself:%n%s%n", OneLine.ofEach(JobYaml.forReading(spec)).indent(2));
             }
-            out.print(explanation.text());
+            out.println(explanation.text());
+            out.print(ReviewOpening.textOfAnyJob());
             if (approvals != null) {
               out.printf(
                   "%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %1$s --config %2$s --reason TEXT%n",
@@ -259,8 +269,9 @@ final class ClientCommand extends Noun {
             out.printf(
                 "This site only validates. When the training is over, it is offered the job %s.%n%n",
                 planned.name());
-            out.println(ReviewOpening.text(planned, null, explanation));
-            out.print(explanation.text());
+            out.println(ReviewOpening.text(planned, null, explanation, null));
+            out.println(explanation.text());
+            out.print(ReviewOpening.textOfAnyJob());
           });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
     }
@@ -278,39 +289,6 @@ final class ClientCommand extends Noun {
                 .formatted(e.getMessage(), offered, config),
             e);
       }
-    }
-  }
-
-  @Command(
-      name = "jobs",
-      description = "Show the jobs that run or wait at this site, and what was decided.",
-      footer = {"", "Example:", "  tributary client jobs --config site.yaml"})
-  static final class ListJobs extends SiteQuestion {
-    @Override
-    public Integer call() {
-      List<Approvals.Entry> jobs = site().approvals().list();
-      return output.print(
-          jobs,
-          out -> {
-            String row = "%-24s %-12.12s %-9s %s%n";
-            out.printf(row, "job", "digest", "state", "by");
-            for (Approvals.Entry job : jobs) {
-              out.printf(
-                  row,
-                  job.name(),
-                  job.digest(),
-                  job.state(),
-                  Objects.toString(job.by(), "")
-                      + (job.reason() == null ? "" : ": " + job.reason()));
-              out.printf(
-                  "  submitted by: %s; purpose: %s%n",
-                  Objects.toString(job.submittedBy(), "not known"),
-                  OneLine.of(Objects.toString(job.purpose(), "not stated")));
-              if (job.question() != null) {
-                out.printf("  it waits because %s%n", job.question());
-              }
-            }
-          });
     }
   }
 

@@ -1,5 +1,7 @@
 package io.tributary.cli.model;
 
+import io.tributary.client.storage.OwnScores;
+import java.io.IOException;
 import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
@@ -72,7 +74,7 @@ final class ModelCommand extends Noun {
     private boolean force;
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
       ModelDirectory model = new ModelDirectory(directory);
       if (AnalysisState.isOne(model.description().config())) {
         StoredAnalysis analysis = new StoredAnalysis(model);
@@ -90,6 +92,8 @@ final class ModelCommand extends Noun {
               .filter(ColumnEffects::areKnown)
               .map(table -> new ColumnEffects(table, model.weights(model.description())));
       effects.ifPresent(known -> json.put("effects", known.all()));
+      Optional<OwnScores.Entry> own = OwnScores.beside(directory);
+      own.ifPresent(scores -> json.put("ownScores", scores));
       return output.print(
           json,
           out -> {
@@ -100,6 +104,8 @@ final class ModelCommand extends Noun {
               known.print(out);
               out.println();
             });
+            own.ifPresent(
+                scores -> out.println("on this site's validation data: " + OneLine.of(scores.brief())));
             history.lines().forEach(out::println);
             history
                 .jobs()

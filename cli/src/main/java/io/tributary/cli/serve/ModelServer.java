@@ -82,7 +82,7 @@ public final class ModelServer implements AutoCloseable {
     this.form =
         asked
             .fitted()
-            .map(fitted -> Trial.of(fitted, true))
+            .map(Trial::of)
             .orElseGet(() -> Trial.of(asked.description().config(), true));
     boolean images = form.kind() == Trial.Kind.IMAGE;
     this.maxRequests = images ? MAX_IMAGE_REQUESTS : MAX_REQUESTS;

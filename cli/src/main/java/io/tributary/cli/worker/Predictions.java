@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 
 /** Answers one row, text or image that somebody tries on the page. */
 final class Predictions {
-  private static final int MOST_CLASSES = 10;
+  /** By this, outputs.js tells the text so far from other progress. */
+  private static final String WRITING = "Writing: ";
 
   private Predictions() {}
 
@@ -51,7 +52,7 @@ final class Predictions {
   }
 
   private static Prediction generate(Order.Try order, Consumer<String> progress) {
-    StringBuilder written = new StringBuilder();
+    StringBuilder written = new StringBuilder(WRITING);
     try (var predictor =
         new GenerationPredictor(
             AskedModel.at(Path.of(order.models())), order.kind() == Trial.Kind.CHAT)) {
@@ -65,11 +66,11 @@ final class Predictions {
   private static TrialAnswer shown(Prediction prediction) {
     String note = prediction.note();
     if (prediction instanceof Prediction.Classification one) {
-      return new TrialAnswer(one.label(), likeliest(one.probabilities()), note);
+      return new TrialAnswer(one.label(), scores(one.probabilities()), note);
     } else if (prediction instanceof Prediction.MultiLabel several) {
       return new TrialAnswer(
           several.labels().isEmpty() ? "no label" : LabelCells.join(several.labels()),
-          likeliest(several.probabilities()),
+          scores(several.probabilities()),
           note);
     } else if (prediction instanceof Prediction.Regression number) {
       return new TrialAnswer(Word.of(number.value()), List.of(), note);
@@ -88,11 +89,10 @@ final class Predictions {
     throw UserErrorException.usage("the model has no answer: " + note);
   }
 
-  private static List<TrialAnswer.Score> likeliest(Map<String, Double> probabilities) {
+  private static List<TrialAnswer.Score> scores(Map<String, Double> probabilities) {
     return probabilities.entrySet().stream()
         .map(each -> new TrialAnswer.Score(each.getKey(), each.getValue()))
         .sorted(Comparator.comparingDouble(TrialAnswer.Score::probability).reversed())
-        .limit(MOST_CLASSES)
         .toList();
   }
 }

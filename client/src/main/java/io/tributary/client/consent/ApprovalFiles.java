@@ -1,5 +1,6 @@
 package io.tributary.client.consent;
 
+import java.util.Arrays;
 import io.tributary.client.consent.Approvals.Entry;
 import io.tributary.client.home.RepeatQuestions;
 import io.tributary.client.home.SiteHome;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * jobs/DIGEST.json      the job, byte for byte
  * jobs/DIGEST.submitter who submitted it, on the coordinator's word
- * jobs/DIGEST.read      `client explain` or the page has shown it
+ * jobs/DIGEST.read      `client explain` or the page has shown it; to whom last, with which refusal
  * jobs/DIGEST.decision  who approved or refused it; one that cannot be read approves nothing
  * jobs/DIGEST.refused   it was once refused in this federation, so its coordinator hears the decision
  * jobs/DIGEST.open      it was read from a file that leaves the cohort to the coordinator
@@ -339,7 +340,24 @@ public final class ApprovalFiles {
               ? FileDigests.bytes(job)
               : JobStudy.without(job).toJson());
     }
-    write(digest + ".read", new byte[0]);
+    write(digest + ".read", sight(who, digest));
+  }
+
+  private byte[] sight(String who, String digest) {
+    return (who + "\n" + refusalByAnother(who, digest).map(Decision::toString).orElse(""))
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  private Optional<Decision> refusalByAnother(String who, String digest) {
+    return decision(digest).filter(made -> !made.approved() && !made.by().equals(who));
+  }
+
+  private boolean hasSeen(String who, String digest) {
+    try {
+      return Arrays.equals(read(digest + ".read"), sight(who, digest));
+    } catch (IOException unread) {
+      return false;
+    }
   }
 
   public void decideAs(String who, Entry job, boolean approved, @Nullable String reason) {
@@ -349,6 +367,16 @@ public final class ApprovalFiles {
       throw UserErrorException.refused(
           "job %s is not approved, because nobody has read it: first run `tributary client explain %s --config FILE`"
               .formatted(job.name(), job.digest().substring(0, SHORT_DIGITS)));
+    }
+    Optional<Decision> refusal = refusalByAnother(who, job.digest());
+    if (approved && refusal.isPresent() && !hasSeen(who, job.digest())) {
+      throw UserErrorException.refused(
+          "job %s is not approved, because %s has refused it (%s): read it again by `tributary client explain %s --config FILE`"
+              .formatted(
+                  job.name(),
+                  refusal.get().by(),
+                  refusal.get().reason(),
+                  job.digest().substring(0, SHORT_DIGITS)));
     }
     decide(who, job, approved, reason);
   }

@@ -1,5 +1,6 @@
 package io.tributary.client.consent;
 
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.client.config.QuietHours;
 import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.SitePolicy;
@@ -48,6 +49,9 @@ public final class SiteConsent {
 
   /** How soon a decision is noticed. */
   public static final long LOOK_MILLIS = 200;
+
+  /** How an answer begins that passes on a person's refusal. */
+  public static final String STEWARD_REFUSES = "its steward refuses";
 
   private static final int MAX_RUNS = RecentKeys.MAX_KEYS;
   private static final long MAX_JOB_BYTES = 64 << 20;
@@ -207,13 +211,9 @@ public final class SiteConsent {
     if (before == null || (before != state && resumable.remove(run))) {
       audit.event(
           state.toString(),
-          nameOf(run),
-          "Job " + nameOf(run) + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
+          TaskId.jobNameOf(run),
+          "Job " + TaskId.jobNameOf(run) + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
     }
-  }
-
-  private static String nameOf(String run) {
-    return run.replaceFirst("\\.[^.]*$", "");
   }
 
   /** Examines a job, and lays it before the steward unless its keys alone rule it out. */
@@ -222,6 +222,7 @@ public final class SiteConsent {
     try {
       if (run.job == null) {
         run.job = read(run.digest, run.json);
+        new OfferNotes(audit).examined(run, run.job);
         run.files =
             datasets.sourceFor(run.job).map(source -> new FileChanges(source, clock)).orElse(null);
       }
@@ -252,7 +253,7 @@ public final class SiteConsent {
       questions.withdraw(digest, RepeatQuestions.Kind.LOST_SITE);
     } else {
       String sentence = RepeatQuestions.aboutSites(List.of(run.lostSite));
-      run.goesOn = questions.ask(digest, nameOf(run.id), RepeatQuestions.Kind.LOST_SITE, sentence);
+      run.goesOn = questions.ask(digest, TaskId.jobNameOf(run.id), RepeatQuestions.Kind.LOST_SITE, sentence);
     }
   }
 
@@ -286,6 +287,11 @@ public final class SiteConsent {
     return labels.sent(digest.hex());
   }
 
+  /** Records what this site has answered to a plan. */
+  public void checked(JobSpec job, byte[] json, CheckAnswer answer) {
+    new OfferNotes(audit).checked(job, Digest.sha256(json), answer);
+  }
+
   /** Takes what a task has shown. Returns false if the coordinator has not asked about its run. */
   public boolean found(String id, Supplier<Finding> finding) {
     AnnouncedRun run = runs.get(id);
@@ -310,7 +316,7 @@ public final class SiteConsent {
       LOG.warn("run={} is declined: {}", run.id, reason);
       if (first) {
         audit.event(
-            "declined", nameOf(run.id), "Job " + nameOf(run.id) + " is declined: " + reason);
+            "declined", TaskId.jobNameOf(run.id), "Job " + TaskId.jobNameOf(run.id) + " is declined: " + reason);
       }
     } else if (finding.kind() == Kind.FITS && run.finding().declines()) {
       LOG.info("run={} can run at this site now", run.id);
@@ -393,7 +399,7 @@ public final class SiteConsent {
         .map(made ->
             new Answer(
                 made.approved() ? Verdict.VERDICT_AGREES : Verdict.VERDICT_REFUSES,
-                (made.approved() ? "its steward has approved" : "its steward refuses")
+                (made.approved() ? "its steward has approved" : STEWARD_REFUSES)
                     + (made.reason() == null ? "" : ": " + made.reason())))
         .orElseGet(() ->
             needsApproval(job)

@@ -86,27 +86,7 @@ record ExplanationText(UpdateExplanation leaving) {
       line(out, evaluation, leaving.evaluationExamples());
       line(out, "on validation data (bytes, tokens, whole texts or rows), and that count.");
       if (leaving.withheld().isEmpty()) {
-        line(
-            out,
-            "Classification also sends, per class, the counts of examples, predictions and correct predictions,");
-        line(
-            out,
-            "and histograms of the predicted probability (%d bins) and log-odds (bins of 1/64 or wider).",
-            AnswerSums.STEPS);
-        line(out, "Regression: the sums of labels, squared labels and squared errors.");
-        line(out, "Regression on texts: also the sums of predictions and their squares.");
-        line(
-            out,
-            "Named entities and multi-label send instead, per type or label, the counts of actual,");
-        line(out, "predicted and correct cases, and the number of correct words or texts.");
-        line(
-            out,
-            "Multi-label sends them for each of %d thresholds.",
-            ThresholdCounts.THRESHOLDS.size());
-        line(out, "A language model with evaluate.target-accuracy: the number of correct tokens.");
-        line(
-            out,
-            "A language model on conversations: the number of answers, and of those that are right in every token.");
+        out.append(scores());
       }
     }
     line(out, "\nAll messages that this site sends, with their fields:");
@@ -127,6 +107,41 @@ record ExplanationText(UpdateExplanation leaving) {
     line(out, "\nWhat never leaves:");
     leaving.staysHome().forEach(item -> line(out, "  %s", item));
     return out.toString();
+  }
+
+  private String scores() {
+    return switch (leaving.objective()) {
+      case CLASSIFICATION ->
+          """
+          It also sends, per class, the counts of examples, predictions and correct predictions,
+          and histograms of the predicted probability (%d bins) and log-odds (bins of 1/64 or wider).
+          """
+              .formatted(AnswerSums.STEPS);
+      case REGRESSION ->
+          """
+          It also sends the sums of labels, squared labels and squared errors.
+          On texts, it adds the sums of predictions and their squares.
+          """;
+      case TOKEN_CLASSIFICATION ->
+          """
+          Named entities also send, per type, the counts of actual, predicted and correct cases,
+          and the number of correct words.
+          """;
+      case MULTI_LABEL ->
+          """
+          It also sends, per label, the counts of actual, predicted and correct cases,
+          and the number of correct texts, for each of %d thresholds.
+          """
+              .formatted(ThresholdCounts.THRESHOLDS.size());
+      case LANGUAGE_MODEL, INFILLING, MASKED_LANGUAGE_MODEL ->
+          """
+          With evaluate.target-accuracy, it also sends the number of correct tokens.
+          On conversations, it sends the number of answers, and of those that are right in every token.
+          """;
+      case CUSTOM ->
+          "It also sends the counts or sums of answers that this site's trainer reports.\n";
+      case STATISTICS, ANALYSIS, COMPARISON -> "";
+    };
   }
 
   private boolean sendsGradients() {

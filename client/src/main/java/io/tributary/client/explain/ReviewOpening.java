@@ -1,5 +1,6 @@
 package io.tributary.client.explain;
 
+import java.util.stream.Stream;
 import io.tributary.client.config.MetricNames;
 import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.terms.PrivateTerms;
@@ -29,11 +30,19 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a steward reads first, on the page and in {@code client explain}: who asks, why, and what
- * leaves.
- */
+/** What a steward reads of a job, on the page and in {@code client explain}. */
 public final class ReviewOpening {
+  private static final List<Disclosure> OF_ANY_JOB =
+      List.of(
+          Disclosure.NAMES,
+          Disclosure.PROGRESS,
+          Disclosure.REMARKS,
+          Disclosure.LIMITS,
+          Disclosure.REQUIREMENT);
+
+  private static final String AFTER_A_WITHDRAWAL =
+      "If a person withdraws and a job without noise runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
+
   private ReviewOpening() {}
 
   /** Who asks for what, by heading. The texts come from outside, so each is kept to one line. */
@@ -116,14 +125,22 @@ public final class ReviewOpening {
               ? "The rows, texts and images themselves stay here."
               : "A trainer installed at this site computes these numbers. Tributary sends no records, but cannot tell what that trainer puts into the numbers, or what else it does.");
     }
-    Disclosure.outsideRounds(job.protectsRecords()).stream()
-        .filter(each -> concerns(job, each))
-        .forEach(each -> sentences.add(each.text()));
     Disclosure.ofData(job).forEach(each -> sentences.add(each.text()));
-    if (!job.protectsRecords()) {
-      sentences.add(afterAWithdrawal());
-    }
     return sentences;
+  }
+
+  /** What the site may tell while the coordinator plans this job. */
+  public static List<String> whilePlanned(JobSpec job) {
+    return Disclosure.outsideRounds(job.protectsRecords()).stream()
+        .filter(each -> !OF_ANY_JOB.contains(each) && concerns(job, each))
+        .map(Disclosure::text)
+        .toList();
+  }
+
+  /** What holds whatever the job is. */
+  public static List<String> ofAnyJob() {
+    return Stream.concat(OF_ANY_JOB.stream().map(Disclosure::text), Stream.of(AFTER_A_WITHDRAWAL))
+        .toList();
   }
 
   private static boolean concerns(JobSpec job, Disclosure disclosure) {
@@ -141,10 +158,6 @@ public final class ReviewOpening {
           !job.method().isAnalysis() && !job.hasNoModel() && job.model().external() != null;
       default -> true;
     };
-  }
-
-  private static String afterAWithdrawal() {
-    return "If a person withdraws and such a job runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
   }
 
   private static String described(ModelToCompare model) {
@@ -212,20 +225,6 @@ public final class ReviewOpening {
     return sentences;
   }
 
-  /** The sums of a solved head in a few words; null if the job has none. */
-  public static @Nullable String headSums(JobSpec job) {
-    return RoundProgram.of(job)
-        .headSums()
-        .map(sums ->
-            String.format(
-                Locale.ROOT,
-                "%s counts of the classes and sums of the records' vectors, in up to %,d exchanges of up to %,d bytes",
-                sums.payload().hasNoise() ? "noisy" : "exact",
-                sums.maxCount(),
-                sums.maxBytes()))
-        .orElse(null);
-  }
-
   private static List<String> ofEvaluations(JobSpec job, UpdateExplanation leaving) {
     return leaving.withheld().contains(MetricNames.LOSS)
         ? List.of("No result of an evaluation leaves, because this site's policy withholds it.")
@@ -241,19 +240,35 @@ public final class ReviewOpening {
         : String.format(Locale.ROOT, "each of up to %,d rounds", job.rounds());
   }
 
-  /** All of it for a terminal. */
-  public static String text(JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving) {
+  /**
+   * All of it for a terminal.
+   *
+   * @param spent what the job has cost so far, if anything
+   */
+  public static String text(
+      JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving, @Nullable Double spent) {
     StringBuilder out = new StringBuilder();
+    ReviewSummary.of(job, leaving, spent).forEach(sentence -> out.append(sentence).append('\n'));
+    out.append('\n');
     request(job, submittedBy)
         .forEach((heading, text) -> out.append("%-13s%s\n".formatted(heading + ":", text)));
     out.append(
         leaving.refusal() == null
             ? "\nIf this site takes the job:\n"
             : "\nNothing leaves, because " + OneLine.of(leaving.refusal()) + ". Otherwise:\n");
-    leaves(job, leaving).forEach(sentence -> out.append("  ").append(sentence).append('\n'));
+    out.append(indented(leaves(job, leaving)));
     if (leaving.warning() != null) {
       out.append("  WARNING: ").append(OneLine.ofEach(leaving.warning())).append('\n');
     }
-    return out.toString();
+    return out + "\nWhile the job is planned:\n" + indented(whilePlanned(job));
+  }
+
+  /** Returns {@link #ofAnyJob} for a terminal. */
+  public static String textOfAnyJob() {
+    return "Whatever the job is:\n" + indented(ofAnyJob());
+  }
+
+  private static String indented(List<String> sentences) {
+    return String.join("\n", sentences).indent(2);
   }
 }

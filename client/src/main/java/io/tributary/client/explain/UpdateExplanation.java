@@ -1,5 +1,6 @@
 package io.tributary.client.explain;
 
+import io.tributary.common.job.Objective;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -108,6 +109,7 @@ import java.util.stream.Stream;
  *     tensors
  * @param warning why this job would expose a few rows together with an earlier one, or null. JSON
  *     has it only among the {@code masks} or the analysis's caveats
+ * @param cost what a private job would take of the budget, in one sentence; else null
  */
 public record UpdateExplanation(
     String site,
@@ -135,7 +137,9 @@ public record UpdateExplanation(
     Statistics statistics,
     AnalysisExplanation analysis,
     List<String> headSums,
-    @JsonIgnore String warning) {
+    @JsonIgnore String warning,
+    @JsonIgnore String cost,
+    @JsonIgnore Objective objective) {
   private static final String WARNING = "WARNING about this job: ";
 
   /**
@@ -382,14 +386,17 @@ public record UpdateExplanation(
       PrivateTerms terms =
           DataChecks.privateTerms(
               job, config.policy(), config.training(), () -> trainer.records(job), account);
-      return explained(
-          site,
-          job,
-          config.policy(),
-          config.training(),
-          new UpdateTerms(terms, limits),
-          refusal,
-          account.explain(terms));
+      return Kinds.with(
+          explained(
+              site,
+              job,
+              config.policy(),
+              config.training(),
+              new UpdateTerms(terms, limits),
+              refusal,
+              account.explain(terms)),
+          "cost",
+          account.cost(terms));
     } catch (UserErrorException e) {
       throw new TaskRefusedException(e.getMessage(), e);
     }
@@ -484,7 +491,9 @@ public record UpdateExplanation(
             .headSums()
             .map(sums -> HeadSumsReview.sentences(job, sums))
             .orElse(null),
-        null);
+        null,
+        null,
+        job.objective());
   }
 
   private static Message explain(Descriptor message) {

@@ -42,6 +42,7 @@ import java.util.random.RandomGenerator;
  *   precision                   what each fine-tuning job computes in: see {@link RunPrecisions}
  *   results/RUN/                answers for repeated tasks: see {@code StoredResults}
  *   work/RUN/                   tokens, vectors and checkpoints: see {@link WorkDirectory}
+ *   scores/RUN.jsonl            how each checkpoint did here: see {@code OwnScores}
  *   finished/RUN/               the model of a completed job: see {@code FinishedModels}
  *   trainers/PROGRAM/           parameters on their way to a trainer's process and back
  * </pre>
@@ -126,6 +127,10 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
   /** Where a job's {@code scale: site} is kept. */
   public Path scaling(String run) {
     return models.resolveSibling("scaling").resolve(run + ".json");
+  }
+
+  public Path scores() {
+    return models.resolveSibling("scores");
   }
 
   public Path work() {

@@ -194,22 +194,6 @@ public final class ReceiptStore {
     return Optional.empty();
   }
 
-  /** The receipts of some rounds of a run, the newest first; they were verified when they came. */
-  public List<Receipt> upTo(String run, int lastRound, int rounds) throws IOException {
-    List<Receipt> found = new ArrayList<>();
-    for (int round = lastRound; round > Math.max(0, lastRound - rounds); round--) {
-      Path file = directory.resolve(run).resolve(round + SUFFIX);
-      try {
-        if (Files.exists(file)) {
-          found.add(StatementBodies.receipt(statement(file).getBody()));
-        }
-      } catch (StatementException e) {
-        // client receipts verify says what is wrong with it
-      }
-    }
-    return found;
-  }
-
   /**
    * The newest round with a receipt, of the runs whose receipts came last. Those of a former
    * federation are left out: this coordinator must not hear of them.

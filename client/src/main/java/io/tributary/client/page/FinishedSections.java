@@ -28,32 +28,34 @@ import org.jspecify.annotations.NullMarked;
 /** What a site has got: its finished models, and how good the newest are for it. */
 @NullMarked
 final class FinishedSections {
-  private static final int LISTED = 20;
-  private static final int DESCRIBED = 3;
+  private static final int DESCRIBED = 10;
 
   private FinishedSections() {}
 
-  static List<Sheet.Section> of(SiteHome home) throws IOException {
-    List<Path> models =
-        Files.notExists(home.finished())
-            ? List.of()
-            : SiteHome.newestFirst(home.finished(), "*").stream()
-                .filter(model -> Files.exists(model.resolve(ModelDirectory.DESCRIPTION_FILE)))
-                .limit(LISTED)
-                .toList();
+  static List<Sheet.Section> of(SiteHome home) {
+    List<Path> models;
+    try {
+      models =
+          Files.notExists(home.finished())
+              ? List.of()
+              : SiteHome.newestFirst(home.finished(), "*").stream()
+                  .filter(model -> Files.exists(model.resolve(ModelDirectory.DESCRIPTION_FILE)))
+                  .toList();
+    } catch (IOException e) {
+      return List.of(new Sheet.Prose("Finished models", Look.BAD, List.of(OneLine.of(e))));
+    }
     List<Sheet.Section> sections = new ArrayList<>();
     models.stream().limit(DESCRIBED).map(FinishedSections::described).forEach(sections::add);
     if (models.isEmpty()) {
       sections.add(new Sheet.Prose("Finished models", Look.PLAIN, List.of("None yet.")));
     } else if (models.size() > DESCRIBED) {
       sections.add(
-          new Sheet.Table(
-              "Earlier results",
-              List.of("run", "directory, for tributary predict --model, or model show"),
-              models.stream()
-                  .skip(DESCRIBED)
-                  .map(model -> Sheet.row(model.getFileName(), Cell.of(model, Look.CODE)))
-                  .toList()));
+          new Sheet.Prose(
+              "Earlier models",
+              Look.PLAIN,
+              List.of(
+                  "These are the newest %d of %d. All lie in %s, and `tributary model show --model DIRECTORY` describes each."
+                      .formatted(DESCRIBED, models.size(), home.finished()))));
     }
     return sections;
   }

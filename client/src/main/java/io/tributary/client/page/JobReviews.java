@@ -1,5 +1,14 @@
 package io.tributary.client.page;
 
+import io.tributary.client.config.SiteDatasets;
+import io.tributary.client.explain.ReviewSummary;
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
+import io.tributary.client.privacy.SpendAccount;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.store.Sha256;
+import java.util.Arrays;
+import java.util.function.Supplier;
 import io.tributary.client.consent.ApprovalFiles;
 import io.tributary.client.consent.Approvals;
 import io.tributary.client.consent.JobDifferences;
@@ -36,11 +45,10 @@ import java.util.stream.Stream;
  * its whole digest alone: names are the coordinator's to choose.
  */
 final class JobReviews {
-  private static final int DECIDED_SHOWN = 20;
-  private static final int PURPOSE_SHOWN = 60;
-
   private final ApprovalFiles approvals;
   private final LabelFiles labels;
+  private final JobHistory history;
+  private final Supplier<SpendAccount> account;
   private final Function<JobSpec, UpdateExplanation> explain;
 
   /** An explanation reads the site's data, so there is one at a time. */
@@ -49,35 +57,53 @@ final class JobReviews {
   /**
    * What a steward decides on.
    *
+   * @param seen stands for all that the review depends on, and comes back with the decision
+   * @param mayApprove whether an approval could change anything
    * @param request who asks, why, and for which data, by heading
-   * @param leaves what leaves the site, in sentences
-   * @param summary the main facts, by their names
-   * @param explanation as {@code client explain} prints it; null if there is none, and then no
-   *     approval
+   * @param findings null if the site cannot work the job out
    * @param objection why the site would not take the job anyway; or null
    * @param labels of this site, which the job lacks, with their records
    */
   record Review(
-      Approvals.Entry job,
+      JobRecord job,
+      String decided,
+      String seen,
+      boolean mayApprove,
       Map<String, String> request,
-      List<String> leaves,
-      String yaml,
-      Map<String, Cell> summary,
-      String explanation,
+      Findings findings,
       String objection,
+      String yaml,
       Map<String, Integer> labels,
       boolean labelsSent) {}
 
+  /** What would leave, as {@code client explain} prints it. */
+  record Findings(
+      List<String> summary,
+      String warning,
+      List<String> leaves,
+      List<String> whilePlanned,
+      String details) {}
+
+  /** The body of a decision. */
+  record Choice(String seen, String reason) {}
+
   JobReviews(
-      ApprovalFiles approvals, LabelFiles labels, Function<JobSpec, UpdateExplanation> explain) {
+      ApprovalFiles approvals,
+      LabelFiles labels,
+      JobHistory history,
+      Supplier<SpendAccount> account,
+      Function<JobSpec, UpdateExplanation> explain) {
     this.labels = labels;
     this.approvals = approvals;
+    this.history = history;
+    this.account = account;
     this.explain = explain;
   }
 
   List<Route> routes() {
     return List.of(
-        Route.look("/v1/approvals", call -> Answer.of(200, approvals.list()), Role.STEWARD),
+        Route.look(
+            "/v1/approvals", call -> Answer.of(200, history.list(account.get())), Role.STEWARD),
         Route.action("/v1/approvals/NAME/read", this::read, Role.STEWARD),
         Route.action(
             "/v1/approvals/NAME/send-labels",
@@ -87,121 +113,88 @@ final class JobReviews {
         Route.action("/v1/approvals/NAME/refuse", call -> decide(call, false), Role.STEWARD));
   }
 
-  boolean hasAny() {
-    return !approvals.list().isEmpty();
-  }
-
-  /** All jobs that wait, then the newest of the others. */
-  Sheet.Section table() {
-    Map<Boolean, List<Approvals.Entry>> waits =
-        approvals.list().stream()
-            .collect(Collectors.partitioningBy(job -> job.state().equals("waits")));
-    return new Sheet.Table(
-        "Jobs before the steward",
-        List.of("job", "state", "review", "decided by", "who asks", "purpose", "digest"),
-        Stream.concat(
-                waits.get(true).stream().map(job -> row(job, Look.WARN)),
-                waits.get(false).stream().limit(DECIDED_SHOWN).map(job -> row(job, Look.PLAIN)))
-            .toList());
-  }
-
-  private static List<Object> row(Approvals.Entry job, Look look) {
-    return Sheet.row(
-        job.name(),
-        Cell.of(job.state() + (job.question() == null ? "" : ": " + job.question()), look),
-        Cell.of(job.digest(), Look.REVIEW),
-        job.by(),
-        Objects.toString(job.submittedBy(), "not known"),
-        OneLine.of(Objects.toString(job.purpose(), "not stated"), PURPOSE_SHOWN),
-        Cell.of(job.digest(), Look.CODE));
-  }
-
   private Answer read(Route.Call call) {
-    Approvals.Entry entry = entry(call.name());
-    JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
-    String yaml = OneLine.ofEach(JobYaml.forReading(job));
-    Map<String, String> request = ReviewOpening.request(job, entry.submittedBy());
-    if (entry.question() != null) {
-      request.put("Why it waits", entry.question());
-    }
-    JobDifferences.toApproved(approvals, job, entry.digest())
-        .ifPresent(text -> request.put("What has changed", text));
-    Map<String, Integer> lacking = labels.show(entry.digest());
-    boolean sent = labels.sent(entry.digest()).containsAll(lacking.keySet());
+    String digest = entry(call.name()).digest();
+    JobSpec job = approvals.job(digest).orElseThrow(JobReviews::unknown);
+    JobRecord record = record(digest);
+    String seen = stateOf(record, job); // before the data is read, which may take minutes
     if (!reading.tryAcquire()) {
       return Answer.error(429, "the site is reading its data for another review: ask again");
     }
-    UpdateExplanation leaving;
+    Findings findings = null;
+    String objection;
     try {
-      leaving = explain.apply(job);
+      UpdateExplanation leaving = explain.apply(job);
+      findings =
+          new Findings(
+              ReviewSummary.of(job, leaving, record.epsilon()),
+              leaving.warning(),
+              ReviewOpening.leaves(job, leaving),
+              ReviewOpening.whilePlanned(job),
+              OneLine.ofEach(leaving.text()));
+      // The explanation takes the job for a further one, so it would charge a begun one twice.
+      objection = record.epsilon() == null ? leaving.refusal() : record.declined();
+      approvals.shownTo(call.visitor().who(), job, digest);
     } catch (TaskRefusedException | UserErrorException e) {
-      return Answer.of(
-          200,
-          new Review(
-              entry,
-              request,
-              List.of(),
-              yaml,
-              Map.of(),
-              null,
-              OneLine.of(e.getMessage()),
-              lacking,
-              sent));
+      objection = OneLine.of(e.getMessage());
     } finally {
       reading.release();
     }
-    approvals.shownTo(call.visitor().who(), job, entry.digest());
+    Map<String, Integer> lacking = labels.show(digest);
     return Answer.of(
         200,
         new Review(
-            entry,
-            request,
-            ReviewOpening.leaves(job, leaving),
-            yaml,
-            summary(job, leaving),
-            OneLine.ofEach(leaving.text()),
-            leaving.refusal(),
+            record,
+            record.decided(),
+            seen,
+            findings != null && objection == null && awaitsApproval(record),
+            request(job, record),
+            findings,
+            objection,
+            OneLine.ofEach(JobYaml.rounded(job)),
             lacking,
-            sent));
+            labels.sent(digest).containsAll(lacking.keySet())));
   }
 
-  private static Map<String, Cell> summary(JobSpec job, UpdateExplanation leaving) {
-    List<String> columns = PolicyChecks.columnsOf(job).toList();
-    return Sheet.facts(
-        "warning",
-        leaving.warning() == null ? null : Cell.of(leaving.warning(), Look.WARN),
-        "columns that it reads",
-        columns.isEmpty() ? null : OneLine.of(String.join(", ", columns), Integer.MAX_VALUE),
-        "what leaves",
-        job.hasNoModel() || leaving.analysis() != null || Trait.SINGLE_PASS.holdsFor(job)
-            ? (job.protectsRecords() ? "noisy" : "exact") + " counts and sums"
-            : String.format(
-                Locale.ROOT,
-                "in each of %,d rounds, a model update of %,d bytes; and the counts and metrics below",
-                job.rounds(),
-                leaving.updateBytes()),
-        "what leaves to solve the head",
-        ReviewOpening.headSums(job),
-        "secure aggregation",
-        masks(job),
-        "differential privacy at this site",
-        job.protectsRecords()
-            ? Cell.of(new JobNoise(job).epsilonText(), Look.GOOD)
-            : Cell.of("none", Look.WARN));
+  /** A failed job can be resumed, and the withdrawal from a completed one can be taken back. */
+  private static boolean awaitsApproval(JobRecord job) {
+    return job.waits()
+        || job.state().equals("refused")
+        || (job.state().equals("undecided") && job.progress().startsWith("failed"));
   }
 
-  private static Cell masks(JobSpec job) {
-    if (!job.masksUpdates()) {
-      return Cell.of("no: the coordinator sees what this site sends", Look.WARN);
+  private Map<String, String> request(JobSpec job, JobRecord record) {
+    Map<String, String> request = ReviewOpening.request(job, record.submittedBy());
+    if (record.question() != null) {
+      request.put("Why it waits", record.question());
     }
-    return job.method().isAnalysis() && job.analysis().showsSites()
-        ? Cell.of("yes, but the job asks for figures of each site", Look.WARN)
-        : Cell.of("in a sum of at least " + job.round().quorum() + " sites", Look.GOOD);
+    JobDifferences.toApproved(approvals, job, record.digest())
+        .ifPresent(text -> request.put("What has changed", text));
+    return request;
   }
 
-  /** The body is the reason. */
+  /** A job that runs changes the budget in every round, and must stay open to a refusal. */
+  private String stateOf(JobRecord record, JobSpec job) {
+    String dataset = SiteDatasets.nameIn(job);
+    SpendAccount now = account.get();
+    boolean weighsBudget =
+        record.waits() && job.protectsRecords() && now.budgets().covering(dataset) != null;
+    return Sha256.hex(
+        Arrays.asList(
+                record.state(),
+                record.decisions(),
+                record.question(),
+                record.submittedBy(),
+                record.ended(),
+                weighsBudget ? now.largestJobThatFits(dataset) : null)
+            .toString()
+            .getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** One at a time, so that the second of two decisions finds the first. */
   private Answer decide(Route.Call call, boolean approved) throws IOException {
-    String reason = new String(call.body().readAllBytes(), StandardCharsets.UTF_8).strip();
+    Choice choice = ConfigReader.readJson(call.body().readAllBytes(), Choice.class, "the decision");
+    String reason = Objects.toString(choice.reason(), "").strip();
     if (!approved && reason.isEmpty()) {
       throw UserErrorException.usage("the reason is missing: tell the operator why");
     }
@@ -210,9 +203,20 @@ final class JobReviews {
           "the reason has %d characters but may have %d: shorten it"
               .formatted(reason.length(), OneLine.MAX_CHARACTERS));
     }
-    approvals.decideAs(
-        call.visitor().who(), entry(call.name()), approved, reason.isEmpty() ? null : reason);
-    return Answer.of(200, entry(call.name()));
+    synchronized (approvals) {
+      Approvals.Entry entry = entry(call.name());
+      JobSpec job = approvals.job(entry.digest()).orElseThrow(JobReviews::unknown);
+      if (!stateOf(record(entry.digest()), job).equals(choice.seen())) {
+        throw UserErrorException.refused(
+            "Nothing was decided, because something has changed since you opened this review. Read it again, and then decide.");
+      }
+      approvals.decideAs(call.visitor().who(), entry, approved, reason.isEmpty() ? null : reason);
+      return Answer.of(200, record(entry.digest()));
+    }
+  }
+
+  private JobRecord record(String digest) {
+    return history.find(digest, account.get()).orElseThrow(JobReviews::unknown);
   }
 
   private Approvals.Entry entry(String digest) {
@@ -224,6 +228,6 @@ final class JobReviews {
 
   private static UserErrorException unknown() {
     return UserErrorException.failed(
-        "this site knows no job of that digest: it may have ended. State all 64 digits");
+        "this site has no job of that digest any more: it may have ended");
   }
 }

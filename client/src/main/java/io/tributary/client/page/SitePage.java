@@ -3,6 +3,10 @@ package io.tributary.client.page;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.client.consent.Approvals;
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
+import io.tributary.client.history.SiteStanding;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.agent.ClientCore;
@@ -53,18 +57,17 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * What a site's owner sees: what was asked, what would leave and has left, the budget, finished
- * models.
- */
+/** What a site's steward sees. All but its first line comes from the site's files. */
 public final class SitePage implements PageServer.Subject {
-  private static final int SHOWN = 20;
+  /** The first reading of a log verifies its signatures, and the site waits meanwhile. */
+  private static final int MAX_LOGS = 5;
 
   private final SiteConfig config;
   private final SiteDatasets datasets;
   private final ClientCore core;
   private final AgentThread agent;
   private final Audit audit;
+  private final JobHistory history;
   private final JobReviews reviews;
   private final SiteName site;
   private final Supplier<Instant> certificateEnd;
@@ -83,10 +86,14 @@ public final class SitePage implements PageServer.Subject {
       Audit audit,
       LocalTrainer trainer,
       AgentOptions options) {
+    ApprovalFiles approvals = new ApprovalFiles(config.homePath(), audit);
+    this.history = new JobHistory(config, new Approvals(approvals));
     this.reviews =
         new JobReviews(
-            new ApprovalFiles(config.homePath(), audit),
+            approvals,
             new LabelFiles(config.homePath(), audit),
+            history,
+            this::account,
             job -> UpdateExplanation.ofRunning(config, trainer, job, options));
     this.audit = audit;
     this.config = config;
@@ -113,8 +120,8 @@ public final class SitePage implements PageServer.Subject {
     return reviews.routes();
   }
 
-  private boolean asksSteward() {
-    return datasets.hasSteward();
+  private SpendAccount account() {
+    return PageServer.soon(agent.look((tasks, storage) -> storage.account(site)));
   }
 
   @Override
@@ -124,23 +131,40 @@ public final class SitePage implements PageServer.Subject {
 
   @Override
   public Sheet sheet(String job) {
-    ClientStatus status = PageServer.soon(core.status());
-    return PageServer.soon(
-        agent.look((tasks, storage) -> {
-          try {
-            return sheet(status, tasks, (HomeStorage) storage);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        }));
+    SpendAccount account = account();
+    List<JobRecord> jobs = history.list(account);
+    List<Sheet.Section> sections = new ArrayList<>();
+    sections.add(
+        new Sheet.Head("Site " + site, doing(), List.of(), SiteStanding.facts(account, jobs)));
+    history
+        .damage()
+        .ifPresent(why -> sections.add(new Sheet.Prose("Damaged audit", Look.BAD, List.of(why))));
+    List<String> lacking = account.lackingClasses().warnings();
+    if (!lacking.isEmpty()) {
+      sections.add(new Sheet.Prose("Labels that a private job lacks", Look.WARN, lacking));
+    }
+    sections.addAll(List.of(new Sheet.Tab("Jobs"), JobTable.of(jobs), new Sheet.Tab("Models")));
+    sections.addAll(FinishedSections.of(SiteHome.at(config.homePath())));
+    sections.addAll(
+        List.of(
+            new Sheet.Tab("Settings"),
+            new Sheet.Facts(
+                "Connection",
+                facts(
+                    "coordinator",
+                    config.coordinator().route(),
+                    "certificate until",
+                    certificateEnd.get())),
+            datasetTable(account),
+            new Sheet.Prose("Whatever the job is", Look.PLAIN, ReviewOpening.ofAnyJob()),
+            new Sheet.Tab("Audit"),
+            PageServer.soon(agent.look((tasks, storage) -> logTable((HomeStorage) storage))),
+            spendingTable(account)));
+    return new Sheet(sections);
   }
 
-  private Sheet sheet(ClientStatus status, ClientTasks tasks, HomeStorage storage)
-      throws IOException {
-    String mostSpent = storage.account(site).mostSpentDataset();
-    SpendAccount.Statement budget = storage.account(site).statement(mostSpent);
-    boolean oneBudget =
-        datasets.byName().values().stream().allMatch(entry -> entry.ownBudget() == null);
+  private Cell doing() {
+    ClientStatus status = PageServer.soon(core.status());
     String doing =
         switch (status.doing()) {
           case CONNECTING -> "Not connected: it keeps trying";
@@ -152,132 +176,52 @@ public final class SitePage implements PageServer.Subject {
                   + ", "
                   + status.doing().name().toLowerCase(Locale.ROOT);
         };
-    Map<String, Integer> runs = storage.receipts().newestRounds(3);
-    // Only the last task's job is known here. In another, an entry may be an exchange.
-    String unit =
-        tasks
-            .lastTerms()
-            .filter(any -> runs.size() <= 1)
-            .map(terms -> RoundProgram.of(terms.job()).logUnit())
-            .orElse("log entry");
-    List<List<Object>> receipts = new ArrayList<>();
-    List<List<Object>> logs = new ArrayList<>();
-    for (Map.Entry<String, Integer> newest : runs.entrySet()) {
-      String run = newest.getKey();
-      for (Receipt receipt : storage.receipts().upTo(run, newest.getValue(), SHOWN)) {
-        receipts.add(
+    return new Cell(doing, isReady() ? Look.PLAIN : Look.BAD, status.done(), status.total());
+  }
+
+  private static Sheet.Table logTable(HomeStorage storage) {
+    List<List<Object>> rows = new ArrayList<>();
+    try {
+      for (String run : storage.receipts().newestRounds(MAX_LOGS).keySet()) {
+        LogChain chain = storage.log().chain(run);
+        rows.add(
             row(
                 run,
-                receipt.task().round(),
-                receipt.weight(),
-                receipt.committedAt().truncatedTo(ChronoUnit.SECONDS),
-                Cell.of(receipt.updateDigest().hex(), Look.CODE)));
+                storage.hasForked(run)
+                    ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
+                    : chain
+                        .last()
+                        .map(entry -> Cell.of("verified up to entry " + entry.sequence(), Look.GOOD))
+                        .orElse(null),
+                chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
       }
-      LogChain chain = storage.log().chain(run);
-      logs.add(
-          row(
-              run,
-              storage.hasForked(run)
-                  ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
-                  : chain
-                      .last()
-                      .map(entry ->
-                          Cell.of("verified up to " + unit + " " + entry.sequence(), Look.GOOD))
-                      .orElse(null),
-              chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    List<Sheet.Section> sections = new ArrayList<>();
-    sections.addAll(
-        List.of(
-            new Sheet.Head(
-                "Site " + site,
-                new Cell(
-                    doing,
-                    tasks.isConnected() ? Look.PLAIN : Look.BAD,
-                    status.done(),
-                    Math.max(1, status.total())),
-                List.of(),
-                facts(
-                    "coordinator",
-                    config.coordinator().route(),
-                    "data",
-                    config.data() == null ? null : config.data().path(),
-                    "certificate until",
-                    certificateEnd.get(),
-                    "privacy budget",
-                    (budget.budget() == null
-                            ? "none: jobs without noise are taken too"
-                            : "epsilon " + Sheet.number(budget.budget()))
-                        + (oneBudget ? "" : ", for " + DatasetNames.keyOf(mostSpent)),
-                    "spent by private jobs",
-                    "epsilon "
-                        + Sheet.number(budget.spent())
-                        + " (delta "
-                        + PrivateTerms.shown(budget.delta())
-                        + (oneBudget ? ")" : "), the most of any data set"))),
-            new Sheet.Tab("Result")));
-    if (asksSteward() || reviews.hasAny()) { // it stays in sight whichever tab is open
-      sections.add(1, reviews.table());
-    }
-    List<String> lacking = storage.account(site).lackingClasses().warnings();
-    if (!lacking.isEmpty()) {
-      sections.add(1, new Sheet.Prose("Labels that a private job lacks", Look.WARN, lacking));
-    }
-    sections.addAll(FinishedSections.of(SiteHome.at(config.homePath())));
-    sections.addAll(
-        List.of(
-            new Sheet.Tab("Settings"),
-            datasetTable(storage.account(site)),
-            leaving(tasks.lastTerms())));
-    if (!asksSteward()) {
-      sections.add(
-          new Sheet.Prose(
-              "Approval",
-              Look.PLAIN,
-              List.of(
-                  "This site takes every job that its policy allows. With policy.approval: steward in its file, a person approves each one here.")));
-    }
-    sections.addAll(
-        List.of(
-            new Sheet.Tab("Audit"),
-            new Sheet.Table(
-                "What was asked last",
-                List.of("at", "run", unit, "task", "what became of it"),
-                tasks.asked().stream()
-                    .map(asked ->
-                        row(
-                            asked.at().truncatedTo(ChronoUnit.SECONDS),
-                            asked.task().runId(),
-                            asked.task().round(),
-                            asked.task().kind().name().toLowerCase(Locale.ROOT),
-                            asked.outcome()))
-                    .toList()),
-            new Sheet.Table(
-                "Updates that have left: the newest receipts",
-                List.of("run", unit, "weight", "signed at", "digest"),
-                receipts),
-            new Sheet.Table(
-                "Signed logs",
-                List.of(
-                    "run",
-                    "signatures and chain, when first read",
-                    "hash, to compare by telephone"),
-                logs),
-            new Sheet.Table(
-                "Privacy spent",
-                List.of("run", "updates", "evaluations", "missing rounds", "epsilon"),
-                datasets.byName().keySet().stream()
-                    .flatMap(name -> storage.account(site).statement(name).runs().stream())
-                    .distinct()
-                    .map(run ->
-                        row(
-                            run.run(),
-                            run.updates(),
-                            run.evaluations(),
-                            run.missingRounds(),
-                            run.epsilon()))
-                    .toList())));
-    return new Sheet(sections);
+    return new Sheet.Table(
+        rows.size() < MAX_LOGS
+            ? "Signed logs"
+            : "Signed logs of the newest %d jobs; tributary client receipts checks all"
+                .formatted(MAX_LOGS),
+        List.of("run", "signatures and chain, when first read", "hash, to compare by telephone"),
+        rows);
+  }
+
+  private Sheet.Table spendingTable(SpendAccount account) {
+    return new Sheet.Table(
+        "Privacy spent",
+        List.of("run", "updates", "evaluations", "missing rounds", "epsilon"),
+        datasets.byName().keySet().stream()
+            .flatMap(name -> account.statement(name).runs().stream())
+            .distinct()
+            .map(run ->
+                row(
+                    run.run(),
+                    run.updates(),
+                    run.evaluations(),
+                    run.missingRounds(),
+                    run.epsilon()))
+            .toList());
   }
 
   private Sheet.Table datasetTable(SpendAccount account) {
@@ -308,84 +252,11 @@ public final class SitePage implements PageServer.Subject {
         rows);
   }
 
-  private Sheet.Section leaving(Optional<UpdateTerms> last) {
-    Map<String, Cell> facts =
-        last.map(terms ->
-                terms.job().hasNoModel() || terms.job().method().isAnalysis()
-                    ? facts(
-                        "for job",
-                        terms.job().name(),
-                        "data set",
-                        terms.job().dataset(),
-                        "statistics",
-                        Cell.of(
-                            "counts and sums, without noise: tributary client explain shows them",
-                            Look.WARN))
-                    : facts(
-                        "for job",
-                        terms.job().name(),
-                        "data set",
-                        terms.job().dataset(),
-                        "columns that it reads",
-                        terms.job().data().features() != null
-                            ? PolicyChecks.columnsOf(terms.job()).collect(Collectors.joining(", "))
-                            : null,
-                        "to solve the head",
-                        ReviewOpening.headSums(terms.job()),
-                        "each round",
-                        Trait.SINGLE_PASS.holdsFor(terms.job())
-                            ? null
-                            : "an update of "
-                                + terms.job().sizes().updateBytes()
-                                + " bytes, its weight "
-                                + terms.weight()
-                                + terms.job().trainingMetrics().stream()
-                                    .filter(metric ->
-                                        PolicyChecks.lets(datasets.policyFor(terms.job()), metric))
-                                    .map(name -> ", " + name)
-                                    .collect(Collectors.joining()),
-                        "each evaluation",
-                        !PolicyChecks.lets(datasets.policyFor(terms.job()), MetricNames.LOSS)
-                                || terms.validationCount() == 0
-                            ? "nothing"
-                            : (terms.privacy() == null
-                                    ? PolicyChecks.lets(
-                                            datasets.policyFor(terms.job()), MetricNames.SCORES)
-                                        ? "the loss, and counts or sums of the answers, over "
-                                        : "the loss over "
-                                    : "the loss with noise, and at the end a noisy score if the policy lets it leave, over ")
-                                + terms.validationCount()
-                                + " "
-                                + ScoreWords.unit(terms.job()),
-                        "secure aggregation",
-                        terms.job().masksUpdates()
-                            ? Cell.of(
-                                "the update, in a sum of at least " + terms.job().round().quorum(),
-                                Look.GOOD)
-                            : Cell.of("none: the coordinator sees the update", Look.WARN),
-                        "noise",
-                        terms.privacy() == null
-                            ? Cell.of("none: an update can betray its records", Look.WARN)
-                            : Cell.of(
-                                new JobNoise(terms.job()).epsilonText() + " for the whole job",
-                                Look.GOOD)))
-            .orElseGet(() ->
-                facts(
-                    "for a job",
-                    "none was taken since this start; tributary client explain tells"
-                        + " beforehand"));
-    facts.put(
-        "never",
-        Cell.of(
-            "the rows and texts themselves, names of files, this site's key. Without noise, what does leave can still reveal records"));
-    return new Sheet.Facts("What would leave", facts);
-  }
-
   @Override
   public void measure(Metrics into, boolean siteNames) {
     String[] labels = siteNames ? new String[] {"site", site.value()} : new String[0];
     ClientStatus status = PageServer.soon(core.status());
-    SpendAccount account = PageServer.soon(agent.look((tasks, storage) -> storage.account(site)));
+    SpendAccount account = account();
     SpendAccount.Statement budget = account.statement(account.mostSpentDataset());
     into.gauge("client.connections", "1 while it is connected", isReady() ? 1 : 0, labels);
     into.gauge(

@@ -1,5 +1,6 @@
 package io.tributary.client.privacy;
 
+import java.util.Set;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.terms.RecentKeys;
@@ -20,7 +21,14 @@ public final class LackingClasses {
 
   private final Map<String, String> byRun = RecentKeys.map();
 
+  private final Set<String> examined = RecentKeys.set();
+
+  synchronized boolean hasExamined(String run) {
+    return examined.contains(run);
+  }
+
   synchronized void examine(String run, PrivateTerms terms) {
+    examined.add(run);
     List<DataProblem> findings;
     try {
       findings = terms.data().findings().get();

@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import java.util.Objects;
 import io.tributary.client.config.Budgets;
 import io.tributary.client.config.DatasetNames;
 import io.tributary.client.config.SiteBudget;
@@ -325,6 +326,8 @@ public final class SpendAccount {
       Plan plan = run.plan == null ? plan(terms, "") : run.plan;
       requireRoom(run, plan, Math.min(plan.length(), Math.max(run.round, roundsBehind)));
       compareClasses(name, terms);
+    } else if (!lackingClasses.hasExamined(name)) { // it began before a restart
+      compareClasses(name, terms);
     }
   }
 
@@ -364,6 +367,16 @@ public final class SpendAccount {
   /** What is promised of a job, and what it costs, for people. */
   public synchronized List<String> explain(PrivateTerms terms) {
     Plan plan = plan(terms, "");
+    return forecast(terms, plan).lines(terms, plan);
+  }
+
+  /** Says in one sentence what a job would cost. */
+  public synchronized String cost(PrivateTerms terms) {
+    Plan plan = plan(terms, "");
+    return forecast(terms, plan).cost(plan);
+  }
+
+  private SpendForecast forecast(PrivateTerms terms, Plan plan) {
     String dataset = plan.datasetName();
     return new SpendForecast(
             budgets.covering(terms.job()),
@@ -374,8 +387,7 @@ public final class SpendAccount {
                     .mapToDouble(run -> run.spentWithoutTrust(order))
                     .sum(),
             cost -> fits(plan, null, cost),
-            file != null)
-        .lines(terms, plan);
+            file != null);
   }
 
   private Plan plan(PrivateTerms terms, String jobDigest) {
@@ -749,6 +761,35 @@ public final class SpendAccount {
   /** What is spent, run by run. */
   public Statement statement() {
     return statement(DatasetNames.DEFAULT);
+  }
+
+  /** Returns what each run has cost that has released anything, at the delta of its budget. */
+  public synchronized Map<String, Double> epsilonByRun() {
+    Map<String, Double> costs = new LinkedHashMap<>();
+    for (String dataset : budgets.datasets().byName().keySet()) {
+      statement(dataset).runs().stream()
+          .filter(run -> run.epsilon() > 0)
+          .forEach(run -> costs.putIfAbsent(run.run(), run.epsilon()));
+    }
+    return costs;
+  }
+
+  /**
+   * Returns the largest epsilon, in whole hundredths, of one more job that a data set's budget has
+   * room for. No mechanism of that epsilon costs more at the budget's order than a Gaussian one,
+   * whose cost is proportional to the order.
+   */
+  public synchronized double largestJobThatFits(String dataset) {
+    SiteBudget budget = Objects.requireNonNull(budgets.covering(dataset));
+    int checked = Accountant.budgetOrder(budget.epsilon(), budget.delta());
+    double room =
+        Accountant.capacity(budget.epsilon(), budget.delta(), checked)
+            - promised(dataset, null, checked);
+    if (room <= 0 || !lostRuns().isEmpty()) {
+      return 0;
+    }
+    double epsilon = Accountant.epsilon(order -> room * order / checked, budget.delta());
+    return Math.floor(100 * epsilon + 1e-9) / 100;
   }
 
   /** The data set that has spent the most; of equals, the first by name. */

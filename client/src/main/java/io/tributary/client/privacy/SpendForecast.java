@@ -1,5 +1,6 @@
 package io.tributary.client.privacy;
 
+import io.tributary.common.page.Sheet;
 import io.tributary.client.config.SiteBudget;
 import io.tributary.client.home.SpendFile.Plan;
 import io.tributary.client.privacy.SpendAccount.Statement;
@@ -38,9 +39,31 @@ record SpendForecast(
     IntToDoubleFunction spentWithoutTrust,
     Predicate<IntToDoubleFunction> fits,
     boolean hasSplit) {
+  String cost(Plan plan) {
+    IntToDoubleFunction cost = costOf(plan);
+    return String.format(
+        Locale.ROOT,
+        "It costs epsilon %.2f (delta %s), which brings this site's total to %.2f%s.",
+        Accountant.epsilon(cost, now.delta()),
+        PrivateTerms.shown(now.delta()),
+        together(cost),
+        budget == null
+            ? ", and this site has no budget"
+            : " of its budget of " + Sheet.number(budget.epsilon()));
+  }
+
+  private static IntToDoubleFunction costOf(Plan plan) {
+    return order -> new RunSpending().with(plan, plan.length(), order);
+  }
+
+  private double together(IntToDoubleFunction cost) {
+    return Accountant.epsilon(
+        order -> promised.applyAsDouble(order) + cost.applyAsDouble(order), now.delta());
+  }
+
   List<String> lines(PrivateTerms terms, Plan plan) {
     JobSpec job = terms.job();
-    IntToDoubleFunction cost = order -> new RunSpending().with(plan, plan.length(), order);
+    IntToDoubleFunction cost = costOf(plan);
     List<String> lines = new ArrayList<>();
     lines.add(
         String.format(
@@ -64,8 +87,7 @@ record SpendForecast(
             budget == null ? "no bound" : String.format(Locale.ROOT, "%.2f", budget.epsilon()),
             PrivateTerms.shown(now.delta()),
             Accountant.epsilon(cost, now.delta()),
-            Accountant.epsilon(
-                order -> promised.applyAsDouble(order) + cost.applyAsDouble(order), now.delta())));
+            together(cost)));
     if (plan.rate() < 1 && sampledSteps(plan) > 0) {
       lines.add(
           String.format(

@@ -38,27 +38,27 @@ final class UnexplainedRuns {
     Set<String> answered = new HashSet<>();
     Set<String> watched = new HashSet<>(); // begun in this life of the client, so without a restore
 
-    for (long place = 0; place >= 0; ) {
-      Audit.Page page = Audit.page(home, place);
-      for (String line : page.lines()) {
-        if (line.contains("\"did\":\"started\"")) {
-          watched.clear();
-        }
-        Matcher run = RUN_IN_AUDIT.matcher(line);
-        if (!run.find()) {
-          continue;
-        }
-        if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
-          begun.add(run.group(1));
-          watched.add(run.group(1));
-        }
-        if (ANSWER_IN_AUDIT.matcher(line).find()
-            || (watched.contains(run.group(1)) && line.contains("\"did\":\"ended-job\""))) {
-          answered.add(run.group(1));
-        }
-      }
-      place = page.next() > place ? page.next() : -1;
-    }
+    var _ =
+        Audit.follow(
+            home,
+            0,
+            line -> {
+              if (line.contains("\"did\":\"started\"")) {
+                watched.clear();
+              }
+              Matcher run = RUN_IN_AUDIT.matcher(line);
+              if (!run.find()) {
+                return;
+              }
+              if (line.contains("\"round\":0,") || line.contains("\"state\":\"queued\"")) {
+                begun.add(run.group(1));
+                watched.add(run.group(1));
+              }
+              if (ANSWER_IN_AUDIT.matcher(line).find()
+                  || (watched.contains(run.group(1)) && line.contains("\"did\":\"ended-job\""))) {
+                answered.add(run.group(1));
+              }
+            });
     answered.retainAll(begun);
     return answered;
   }

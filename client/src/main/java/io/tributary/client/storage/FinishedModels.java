@@ -273,6 +273,7 @@ public final class FinishedModels {
     }
     scores.writeBeside(directory.path(), run, description.digest());
     directory.describe(description.naming(known.job.data().classes()));
+    scores.forget(run);
     LOG.info(
         "run={} the finished model is kept: that of round {}, {}",
         run,

@@ -68,7 +68,7 @@ public final class HomeStorage implements ClientStorage {
   private final SpendAccount account;
   private final WireLimits limits;
   private final StatementVerifier verifier;
-  private final OwnScores ownScores = new OwnScores();
+  private final OwnScores ownScores;
   private final Map<String, Outbox> privateOutboxes = new ConcurrentHashMap<>(); // by run
   private final Map<String, LocalState> states = new ConcurrentHashMap<>(); // by run
   private volatile @Nullable TaskId joining;
@@ -84,6 +84,7 @@ public final class HomeStorage implements ClientStorage {
     this.limits = limits;
     this.verifier = verifier;
     this.home = home;
+    this.ownScores = new OwnScores(home.scores());
     this.work = new WorkDirectory(home.work(), clock);
     this.models = new ModelCache(home.models(), clock);
     this.outbox = new Outbox(home.outbox(), limits);
@@ -187,7 +188,11 @@ public final class HomeStorage implements ClientStorage {
 
   @Override
   public void forget(String run) throws IOException {
-    if (TaskId.isRunId(run) && Files.exists(home.state(run))) {
+    if (!TaskId.isRunId(run)) {
+      return;
+    }
+    ownScores.forget(run);
+    if (Files.exists(home.state(run))) {
       state(run).delete();
       states.remove(run);
     }

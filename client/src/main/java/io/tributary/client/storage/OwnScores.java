@@ -1,5 +1,14 @@
 package io.tributary.client.storage;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Objects;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.StandardOpenOption;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
+import io.tributary.common.page.Sheet;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
@@ -29,15 +38,17 @@ import org.jspecify.annotations.Nullable;
  * How the latest checkpoints did on this site's validation data. Any of them may become the
  * finished model, which then gets its scores. The totals stay with the coordinator, because with
  * two sites they would tell each the other's.
+ *
+ * <p>A run's evaluations are lines of {@code scores/RUN.jsonl}, until its model has come.
  */
 @NullMarked
 public final class OwnScores {
+  private static final Logger LOG = LoggerFactory.getLogger(OwnScores.class);
   private static final String FILE = "own-scores.json";
 
   /** Format 1 has only the loss and the summary. */
   private static final int FORMAT = 2;
 
-  private static final int MAX_CHECKPOINTS = 1_024;
 
   /**
    * One checkpoint's.
@@ -54,21 +65,38 @@ public final class OwnScores {
     public Entry {
       Checks.range("format", format, 1, FORMAT);
     }
+
+    /** Returns the main score, beside that of the job's first model. */
+    public String brief() {
+      if (scores == null || scores.isEmpty()) {
+        return summary == null ? "loss " + Sheet.number(loss) : summary;
+      }
+      Score main = scores.getFirst();
+      return main.name()
+          + " "
+          + main.value()
+          + (main.before() == null ? "" : ", before training " + main.before().brief());
+    }
   }
 
   /**
    * One score, of which the first is the main one.
    *
-   * @param before that of the job's first model, if this process has evaluated it
+   * @param before that of the job's first model, if this site has evaluated it
    */
   public record Score(String name, Measured value, @Nullable Measured before) {}
 
-  private final Map<String, Scored> firstByRun = new HashMap<>();
-  private final Map<String, Entry> byCheckpoint = new LinkedHashMap<>();
+  /** One evaluation, of the weights that have this digest. */
+  record Line(int round, String digest, Entry entry) {}
 
-  /** Two jobs may pass through the same weights, and validate on other records. */
-  private static String key(String run, String digest) {
-    return run + "/" + digest;
+  private final Path directory;
+
+  OwnScores(Path directory) {
+    this.directory = directory;
+  }
+
+  private Path fileOf(String run) {
+    return directory.resolve(run + ".jsonl");
   }
 
   /** Notes an evaluation of the weights that have this digest. */
@@ -80,10 +108,6 @@ public final class OwnScores {
     Scores scores =
         job.objective() == Objective.MULTI_LABEL ? null : found.answers().scores(job, examples);
     Scored now = new Scored(examples, loss, null, scores, found.rightAnswers(), Map.of(), null);
-    Scored first = firstByRun.getOrDefault(run, Scored.NOTHING);
-    if (round == 0) {
-      firstByRun.putIfAbsent(run, now);
-    }
     List<Score> all =
         Stream.concat(Stream.of(now.main(job)), Measure.of(job).stream())
             .distinct()
@@ -91,13 +115,20 @@ public final class OwnScores {
             .flatMap(measure ->
                 now
                     .get(measure)
-                    .map(value ->
-                        new Score(measure.head(job), value, first.get(measure).orElse(null)))
+                    .map(value -> new Score(measure.head(job), value, null))
                     .stream())
             .toList();
-    byCheckpoint.put(key(run, digest), new Entry(FORMAT, loss, examples, summary(job, now), all));
-    if (byCheckpoint.size() > MAX_CHECKPOINTS) {
-      byCheckpoint.remove(byCheckpoint.keySet().iterator().next());
+    Line line = new Line(round, digest, new Entry(FORMAT, loss, examples, summary(job, now), all));
+    try {
+      DurableFiles.createOwnerOnlyDirectories(directory);
+      // The break comes first, so that a line which a crash has cut does not take the next along.
+      Files.writeString(
+          fileOf(run),
+          "\n" + new String(ConfigReader.toCanonicalJson(line), StandardCharsets.UTF_8),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    } catch (IOException e) { // the job does not depend on them
+      LOG.warn("run={} this site's own scores are not kept: {}", run, OneLine.of(e));
     }
   }
 
@@ -110,11 +141,53 @@ public final class OwnScores {
     return scores == null ? null : ScoreWords.sentence(job, scores);
   }
 
-  /** Does nothing if this process has not evaluated that checkpoint. */
+  /** Does nothing if this site has not evaluated that checkpoint. */
   synchronized void writeBeside(Path model, String run, String digest) throws IOException {
-    Entry entry = byCheckpoint.get(key(run, digest));
-    if (entry != null) {
-      DurableFiles.writeOwnerOnly(model.resolve(FILE), ConfigReader.toCanonicalJson(entry));
+    if (Files.notExists(fileOf(run))) {
+      return;
+    }
+    List<Line> lines =
+        Files.readAllLines(fileOf(run), StandardCharsets.ISO_8859_1).stream()
+            .flatMap(text -> parsed(text).stream())
+            .toList();
+    Optional<Entry> first =
+        lines.stream().filter(line -> line.round() == 0).map(Line::entry).findFirst();
+    Optional<Entry> own =
+        lines.reversed().stream()
+            .filter(line -> line.digest().equals(digest))
+            .map(Line::entry)
+            .findFirst();
+    if (own.isPresent()) {
+      DurableFiles.writeOwnerOnly(
+          model.resolve(FILE), ConfigReader.toCanonicalJson(comparedWith(own.get(), first)));
+    }
+  }
+
+  private static Optional<Line> parsed(String text) {
+    try {
+      return Optional.of(
+          ConfigReader.readJson(text.getBytes(StandardCharsets.ISO_8859_1), Line.class, FILE));
+    } catch (UserErrorException cutByACrash) {
+      return Optional.empty();
+    }
+  }
+
+  private static Entry comparedWith(Entry own, Optional<Entry> first) {
+    Map<String, Measured> before = new HashMap<>();
+    first
+        .map(Entry::scores)
+        .ifPresent(scores -> scores.forEach(score -> before.put(score.name(), score.value())));
+    return Kinds.with(
+        own,
+        "scores",
+        Objects.requireNonNull(own.scores()).stream()
+            .map(score -> new Score(score.name(), score.value(), before.get(score.name())))
+            .toList());
+  }
+
+  synchronized void forget(String run) throws IOException {
+    if (Files.exists(fileOf(run))) {
+      Files.delete(fileOf(run));
     }
   }
 

@@ -121,9 +121,6 @@ public final class ClientTasks {
   private final DiskWatch disk;
   private String refusalByBudget;
 
-  /** A task that has ended, for the site's page. */
-  public record Asked(Instant at, TaskId task, String outcome) {}
-
   // Of the connection of the moment.
   private WireConnection connection; // null while there is none
   private ClientTask told; // the task that it is about; null until one is offered on it, or sent
@@ -170,7 +167,7 @@ public final class ClientTasks {
     this.agentThread = agentThread;
     this.crash = crash;
     this.disk = new DiskWatch(storage, ports.clock());
-    this.held = new HeldTasks(storage, ports.clock());
+    this.held = new HeldTasks(storage);
     this.offers = new TaskOffers(admission, consent, meter, masks, storage.isSimulated());
     this.downloads = new ModelDownloads(storage, ports.clock());
     this.upload = new ResultUpload(consent, ports.clock(), agentThread, crash);
@@ -191,7 +188,7 @@ public final class ClientTasks {
       total = task.total;
       if (trains
           && total > 0
-          && lastTerms().filter(terms -> terms.job().method() == Method.JOINT_STEPS).isPresent()) {
+          && offers.lastTerms().filter(terms -> terms.job().method() == Method.JOINT_STEPS).isPresent()) {
         // A status counts steps, and a joint step reports records.
         done /= total;
         total = 1;
@@ -221,15 +218,6 @@ public final class ClientTasks {
   /** Whether the update at hand may be counted already, so that its receipt is awaited. */
   public boolean awaitsReceipt() {
     return held.current() != null && held.current().mayBeCommitted();
-  }
-
-  public List<Asked> asked() {
-    return held.asked();
-  }
-
-  /** Of the last task that was taken. */
-  public Optional<UpdateTerms> lastTerms() {
-    return offers.lastTerms();
   }
 
   /** Why the site's budget has refused a whole job, if it has. */

@@ -5,7 +5,6 @@ import static io.tributary.client.task.ClientTasks.LOG;
 import io.tributary.client.ports.TaskExecutor.Ending;
 import io.tributary.client.storage.ClientStorage;
 import io.tributary.client.task.ClientTask.State;
-import io.tributary.client.task.ClientTasks.Asked;
 import io.tributary.client.terms.ReadyUpdate;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.runtime.Logs;
@@ -25,27 +24,18 @@ import org.slf4j.event.Level;
  * ends a task here also cancels its work and erases its update.
  */
 final class HeldTasks {
-  private static final int MAX_ASKED = 12;
-
   private final ClientStorage storage;
-  private final Clock clock;
-  private final Deque<Asked> asked = new ArrayDeque<>(); // the newest first
   private @Nullable ClientTask current;
   private @Nullable ClientTask late; // work that goes on without an open task
 
   /** Takes up the update that an earlier process left, if there is one. */
-  HeldTasks(ClientStorage storage, Clock clock) {
+  HeldTasks(ClientStorage storage) {
     this.storage = storage;
-    this.clock = clock;
     this.current = storage.restore().map(ClientTask::restored).orElse(null);
   }
 
   @Nullable ClientTask current() {
     return current;
-  }
-
-  List<Asked> asked() {
-    return List.copyOf(asked);
   }
 
   /** Returns the new task at hand: an offered one, or the late work that goes on in its name. */
@@ -139,7 +129,6 @@ final class HeldTasks {
   void refuse(ClientTask task, String reason) {
     LOG.warn("task={} refused: {}", task.id, OneLine.of(reason)); // may quote the job
     task.state = new State.Refused(reason);
-    remember(task.id, "refused here: " + OneLine.of(reason));
   }
 
   void dropLateIf(Predicate<ClientTask> isUseless, String reason) {
@@ -153,9 +142,6 @@ final class HeldTasks {
     task.unwanted = true;
     letGo(task);
     State last = task.state;
-    if (!(last instanceof State.Refused)) {
-      remember(task.id, reason);
-    }
     // The task may have grown old in memory, and would keep its update there though nothing asks
     // for it: a simulation of many clients needed half as much memory again.
     task.state = new State.Over();
@@ -193,13 +179,6 @@ final class HeldTasks {
     } catch (IOException e) {
       // It is found again at the next start, and the coordinator is asked what became of it.
       LOG.error("task={} cannot empty the outbox", update.task(), e);
-    }
-  }
-
-  private void remember(TaskId task, String outcome) {
-    asked.addFirst(new Asked(clock.instant(), task, outcome));
-    if (asked.size() > MAX_ASKED) {
-      asked.removeLast();
     }
   }
 }

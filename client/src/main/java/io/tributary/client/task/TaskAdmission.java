@@ -352,6 +352,7 @@ public final class TaskAdmission implements JobExaminer {
             job.name(),
             answer.getReason().isEmpty() ? "yes" : "no, " + answer.getReason());
       }
+      consent.checked(job, jobJson, answer.build());
       return Optional.of(
           Envelope.newBuilder().setCheckAnswer(answer.setId(request.getId())).build());
     } catch (UserErrorException

@@ -1,5 +1,7 @@
 package io.tributary.common.analysis;
 
+import io.tributary.common.model.UsualRange;
+import java.util.Optional;
 import io.tributary.common.model.AnalysisRules;
 import java.util.List;
 
@@ -16,6 +18,12 @@ public interface FittedModel {
 
   /** The probability of each class, or the one number; NaN if the row has no answer. */
   double[] predict(double[] row);
+
+  /** Whether a row with a missing value gets an answer. */
+  boolean takesMissingValues();
+
+  /** Empty for a category, and where the model does not know. */
+  Optional<UsualRange> usualRange(int input);
 
   /** What the reader of a prediction should know of its row, besides missing values. */
   default List<String> notes(double[] row) {

@@ -387,6 +387,27 @@ public final class Audit implements AutoCloseable {
     }
   }
 
+  /**
+   * Hands over every whole line from a place on, and returns the place after the last. A line that
+   * is being written is left for the next call.
+   */
+  public static long follow(Path home, long from, Consumer<String> reader) {
+    long place = from;
+    while (true) {
+      Page page = page(home, place);
+      for (String line : page.lines()) {
+        if (line.endsWith("\n")) {
+          reader.accept(line);
+          place += line.length();
+        }
+      }
+      if (page.next() < 0) {
+        return place;
+      }
+      place = page.next();
+    }
+  }
+
   /** Follows the lines of an audit from its first. */
   public static final class Chain {
     private String head;

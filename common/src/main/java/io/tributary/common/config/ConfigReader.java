@@ -3,6 +3,10 @@ package io.tributary.common.config;
 import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.usage;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -127,6 +131,24 @@ public final class ConfigReader {
    */
   public static String toYaml(Object config) {
     return new String(write(YAML, config), StandardCharsets.UTF_8);
+  }
+
+  /** The same with decimals in plain digits, of which each keeps as many as the context allows. */
+  public static String toYaml(Object config, MathContext digits) {
+    StringWriter text = new StringWriter();
+    try (JsonGenerator plain =
+        new JsonGeneratorDelegate(YAML.createGenerator(text), false) {
+          @Override
+          public void writeNumber(double value) throws IOException {
+            BigDecimal shown = BigDecimal.valueOf(value).round(digits).stripTrailingZeros();
+            writeNumber(shown.setScale(Math.max(1, shown.scale())).toPlainString());
+          }
+        }) {
+      YAML.writeValue(plain, config);
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot write " + config.getClass(), e);
+    }
+    return text.toString();
   }
 
   private static byte[] write(ObjectMapper mapper, Object config) {

@@ -1,5 +1,6 @@
 package io.tributary.common.job;
 
+import java.math.MathContext;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
 import java.util.List;
@@ -23,14 +24,25 @@ public final class JobYaml {
       List.of(
           "name", "study", "purpose", "reference", "dataset", "sites", "compare", "data", "round");
 
+  /** As many as a page shows of a setting. */
+  public static final MathContext SIX_DIGITS = new MathContext(6);
+
   private JobYaml() {}
 
   /** Returns all keys, but for the keys of training in a job that trains nothing. */
   public static String forReading(JobSpec job) {
-    return ConfigReader.toYaml(
-        job.method().isAnalysis() || job.compare() != null
-            ? ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job")
-                .retain(job.compare() == null ? KEYS_OF_ANALYSES : KEYS_OF_COMPARISONS)
-            : job);
+    return ConfigReader.toYaml(shown(job), MathContext.UNLIMITED);
+  }
+
+  /** The same for a live page. Its numbers are rounded, so a copy of it is another job. */
+  public static String rounded(JobSpec job) {
+    return "# Decimals are rounded to six digits.\n" + ConfigReader.toYaml(shown(job), SIX_DIGITS);
+  }
+
+  private static Object shown(JobSpec job) {
+    return job.method().isAnalysis() || job.compare() != null
+        ? ConfigReader.readJson(job.toJson(), ObjectNode.class, "the job")
+            .retain(job.compare() == null ? KEYS_OF_ANALYSES : KEYS_OF_COMPARISONS)
+        : job;
   }
 }

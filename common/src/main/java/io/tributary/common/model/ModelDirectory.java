@@ -231,6 +231,11 @@ public final class ModelDirectory {
    */
   public ModelDescription description() {
     Path file = directory.resolve(DESCRIPTION_FILE);
+    if (Files.isRegularFile(directory)) {
+      throw failed(
+          directory
+              + " is a file, but a model is a directory: name the directory, and unzip a downloaded checkpoint first");
+    }
     try {
       byte[] json = BoundedFile.read(file, ConfigReader.MAX_CONFIG_BYTES);
       int format =

@@ -18,10 +18,13 @@ import java.util.stream.Collectors;
 /** Writes a sheet as HTML. Every text is escaped. */
 final class Html {
 
-  /** With more, a live page has five fixed columns, and lays out only the rows in sight. */
+  /** With more, a live page has columns of equal width, and lays out only the rows in sight. */
   private static final int LONG_ROWS = 200;
 
   private static final int MAX_FIGURE_CHARACTERS = 24;
+
+  /** With more, a phone shows each row that has a name as a card. */
+  private static final int MAX_PHONE_COLUMNS = 3;
 
   private Html() {}
 
@@ -76,11 +79,13 @@ final class Html {
     if (rows.isEmpty()) {
       return out + "<p>None yet.</p>" + end;
     }
+    boolean isLong = rows.size() > LONG_ROWS;
+    boolean cards =
+        !isLong && heads.size() > MAX_PHONE_COLUMNS && rows.get(0).get(0) instanceof String;
     out.append(
-        "<div class="
-            + (isOfFigures(rows)
-                ? "'rows figures'"
-                : rows.size() > LONG_ROWS ? "'rows long'" : "rows")
+        "<div class='rows"
+            + (isOfFigures(rows) ? " figures" : isLong ? " long" : "")
+            + (cards ? " cards'" : "'")
             + " tabindex=0 role=region aria-label='"
             + escaped(title)
             + "'><table><thead><tr>");
@@ -88,7 +93,12 @@ final class Html {
     out.append("<tbody>");
     for (List<Object> row : rows) {
       out.append("<tr>");
-      row.forEach(value -> cell(Cell.of(value), "td", out));
+      for (int i = 0; i < row.size(); i++) {
+        Cell cell = Cell.of(row.get(i));
+        String label = cards && i > 0 ? " data-head='" + escaped(heads.get(i)) + "'" : "";
+        boolean sentence = cell.text().length() > MAX_FIGURE_CHARACTERS && cell.look() != Look.REVIEW;
+        cell(cell, "td" + label + (sentence ? " data-text" : ""), out);
+      }
     }
     return out + "</table></div>" + end;
   }

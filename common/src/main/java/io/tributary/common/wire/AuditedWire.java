@@ -231,9 +231,16 @@ public record AuditedWire(Audit audit, SiteName site, boolean atSite, WireListen
             message.getFarewell().getRunId(),
             "completed",
             message.getFarewell().getCompleted(),
+            "stopped",
+            message.getFarewell().getStopped(),
             "reason",
             message.getFarewell().getReason());
         return "ended-job";
+      }
+      case LOG_ENTRIES -> { // how a site that was away hears of a job's end
+        var log = message.getLogEntries();
+        Collections.addAll(facts, "run", log.getRunId(), "completed", log.getCompleted());
+        return atSite && log.getEnded() ? "logged-end" : null;
       }
       case BASE_OFFER -> {
         task(

@@ -62,6 +62,11 @@ public record TaskId(String runId, int round, int attempt, Kind kind) {
     return RUN_ID.matcher(text).matches();
   }
 
+  /** Returns the name of the job that a run belongs to. */
+  public static String jobNameOf(String run) {
+    return run.replaceFirst("\\.[^.]*$", "");
+  }
+
   /**
    * Reads the name that a peer sent.
    *

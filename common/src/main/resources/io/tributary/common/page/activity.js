@@ -1,16 +1,42 @@
 // Runs one action of a form at a time, and shows its progress or why it failed.
-import {call, pause, post, reason} from './api.js';
+import {call, isSignedIn, pause, post, reason} from './api.js';
 import {button, el, say} from './dom.js';
 
 const POLL_MILLIS = 400;
 const MOST_MISSED_POLLS = 10;
 
+/**
+ * Starts a task on the server, and waits for its result.
+ * @param {string} route
+ * @param {string | object | undefined} body
+ * @param {(text: string) => void} progress
+ * @param {AbortSignal} signal cancels it, after which it fails
+ */
+export async function runTask(route, body, progress, signal) {
+  let task = await post(route, body);
+  const path = 'v1/tasks/' + task.id;
+  let missed = 0;
+  while (task.state === 'working') {
+    progress(task.message);
+    await pause(POLL_MILLIS);
+    try {
+      if (signal.aborted) await post(path + '/cancel');
+      task = await call(path);
+      missed = 0;
+    } catch (error) {
+      if (++missed > MOST_MISSED_POLLS || !isSignedIn()) throw error;
+    }
+  }
+  if (task.state === 'failed') throw new Error(task.message);
+  return {path, result: task.result};
+}
+
 export class Activity {
   #status = el('p', {role: 'status', class: 'message'});
   #bar = el('progress', {'aria-label': 'Progress'});
   #error = el('p', {role: 'alert', class: 'message'});
-  #cancel = button('Cancel', () => post(this.#path + '/cancel').catch(error => this.#fail(error)), {hidden: true});
-  #path = '';
+  #cancelled = new AbortController();
+  #cancel = button('Cancel', () => this.#cancelled.abort(), {hidden: true});
   #busy = false;
   element = el('div', {}, this.#status, this.#bar, this.#cancel, this.#error);
 
@@ -45,28 +71,16 @@ export class Activity {
   }
 
   /**
-   * Starts a task on the server, and waits for its result.
+   * Runs a task on the server, with a button that cancels it.
    * @param {string} route
    * @param {string | object} [body]
    */
   async task(route, body) {
-    let task = await post(route, body);
-    this.#path = 'v1/tasks/' + task.id;
+    this.#cancelled = new AbortController();
     this.#cancel.hidden = false;
-    let missed = 0;
-    while (task.state === 'working') {
-      this.show(task.message);
-      await pause(POLL_MILLIS);
-      try {
-        task = await call(this.#path);
-        missed = 0;
-      } catch (error) {
-        if (++missed > MOST_MISSED_POLLS || !this.element.isConnected) throw error;
-      }
-    }
-    if (task.state === 'failed') throw new Error(task.message);
+    const done = await runTask(route, body, text => this.show(text), this.#cancelled.signal);
     this.#cancel.hidden = true;
-    return {path: this.#path, result: task.result};
+    return done;
   }
 
   /** @param {unknown} error */

@@ -1,18 +1,20 @@
 // Requests to the server, and who makes them. All addresses are relative, for reverse proxies.
 // The pass is no cookie: those would go to every port of this host.
 const KEY = 'tributary ' + location.pathname;
-/** Where a tab keeps the job that its visitor is writing. */
-export const DRAFT_KEY = KEY + ' draft';
 // Not Authorization, in which the browser may have to send a proxy's password.
 const PASS = 'Tributary-Pass';
 const POLL_MILLIS = 1000;
 const ANSWER_MILLIS = 10000;
 const SUBMIT_MILLIS = 120000;
+const NO_ANSWER = 'The server does not answer. Check that it runs, and that you can reach it.';
 
 /** @type {{who: string, may: string[], studies?: string[]} | null} */
 let visitor = null;
 
 export const isSignedIn = () => localStorage.getItem(KEY) !== null;
+
+/** Where a tab keeps the job that its visitor is writing. It outlasts a sign-in that has expired. */
+export const draftKey = () => `${KEY} draft of ${visitor?.who}`;
 
 /** @param {string} route such as "POST /v1/jobs" */
 export const may = route => visitor?.may.includes(route) ?? false;
@@ -31,7 +33,35 @@ export async function nextPoll() {
 
 /** What to tell the user of a failure. @param {unknown} error */
 export const reason = error =>
-  error instanceof Error && error.name === 'Error' ? error.message : 'not running, or not reached';
+  error instanceof Error && error.name === 'Error' ? error.message : NO_ANSWER;
+
+/**
+ * The same as fetch. An answer also corrects every message which says that the server gives none.
+ * @param {string | URL} address
+ * @param {RequestInit} [options]
+ */
+export async function reach(address, options) {
+  const response = await fetch(address, options);
+  for (const alert of document.querySelectorAll('[role=alert]')) {
+    if (alert.textContent === NO_ANSWER) alert.textContent = 'The server was away, and is back now. Try again.';
+  }
+  return response;
+}
+
+/**
+ * The server-sent events of a response. EventSource cannot send a header or a body.
+ * @param {Response} response
+ */
+export async function* events({body}) {
+  if (!body) throw new Error('no answer');
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    const whole = (rest + piece.value).split('\n\n');
+    rest = whole.pop() ?? '';
+    yield* whole;
+  }
+}
 
 /**
  * The response if it is a success. Else it throws the server's sentence.
@@ -41,7 +71,7 @@ export const reason = error =>
 export async function ask(path, options) {
   const pass = localStorage.getItem(KEY);
   const address = new URL(path, location.origin + location.pathname); // fetch refuses one with user:password@
-  const response = await fetch(address, {...options, headers: {[PASS]: pass ?? 'none'}});
+  const response = await reach(address, {...options, headers: {[PASS]: pass ?? 'none'}});
   if (response.ok) return response;
   const {error} = await response.json().catch(() => ({error: `no answer (HTTP ${response.status})`}));
   if (response.headers.has(PASS) && path !== 'v1/pass' && pass === localStorage.getItem(KEY)) forget(error);
@@ -107,6 +137,7 @@ export function keepPass(pass) {
 }
 
 export async function signOut() {
+  sessionStorage.removeItem(draftKey());
   forget(await post('v1/sign-out').then(() => '', () => 'Signed out in this browser, but the server could not be told.'));
 }
 
@@ -119,7 +150,6 @@ function forget(why) {
 /** @param {string} why */
 function changeVisitor(why) {
   visitor = null;
-  sessionStorage.removeItem(DRAFT_KEY);
   dispatchEvent(new CustomEvent('visitor', {detail: why}));
 }
 

@@ -11,6 +11,7 @@ import {picker} from './picker.js';
  * @property {string} [hint]
  * @property {string} [value] at first
  * @property {boolean} [optional]
+ * @property {boolean} [markRequired] whether its label says so, unless it is optional
  * @property {boolean} [advanced]
  * @property {{value: string, label: string}[]} [choices]
  * @property {Record<string, string[]>} [when] the values of other fields for which it is shown
@@ -90,7 +91,7 @@ function single(field, attributes, value) {
     const box = el('input', {...attributes, type: 'checkbox', checked: value === 'true'});
     return {element: el('div', {class: 'field wide'}, box, label), read: () => box.checked ? 'true' : ''};
   }
-  if (field.optional) label.append(el('span', {class: 'hint'}, ' (optional)'));
+  if (field.optional || field.markRequired) label.append(el('span', {class: 'hint'}, field.optional ? ' (optional)' : ' (required)'));
   const input = inputOf(field, {...attributes, 'aria-required': String(!field.optional)});
   if (value !== undefined) input.value = value;
   const wide = field.type === 'long-text' || field.key === 'purpose' || field.offers === 'sites' || (field.value ?? '').length > 24;

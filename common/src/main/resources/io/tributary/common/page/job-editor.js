@@ -1,6 +1,6 @@
 // A job as a form beside its YAML, checked by the server while one types.
 // The form writes the YAML until the user edits that. Then the YAML counts.
-import {DRAFT_KEY, post, reason} from './api.js';
+import {draftKey, post, reason} from './api.js';
 import {confirmed} from './confirm.js';
 import {button, el, form, say} from './dom.js';
 import {JobForm} from './job-form.js';
@@ -13,7 +13,23 @@ const QUIET_MILLIS = 250;
  * What this tab held before a reload. The YAML is there only if it was edited.
  * @returns {{template?: string, values?: Record<string, import('./job-form.js').Values>, yaml?: string, formless?: boolean, stated?: string}}
  */
-const savedDraft = () => JSON.parse(sessionStorage.getItem(DRAFT_KEY) ?? '{}');
+const savedDraft = () => JSON.parse(sessionStorage.getItem(draftKey()) ?? '{}');
+
+/** Whether a new draft would take the place of something that was typed. */
+export function hasDraft() {
+  const {yaml, values = {}} = savedDraft();
+  return Boolean(yaml) || Object.values(values).some(typed => Object.values(typed).some(value => value.length > 0));
+}
+
+/**
+ * Makes a copy of an earlier job the draft with which the next editor opens.
+ * @param {{yaml: string, stated?: string, form?: {template: string, values: import('./job-form.js').Values}}} copy
+ */
+export function replaceDraft({yaml, stated, form: filled}) {
+  sessionStorage.setItem(draftKey(), JSON.stringify(filled
+    ? {template: filled.template, values: {[filled.template]: filled.values}}
+    : {yaml, stated, formless: true}));
+}
 
 export class JobEditor {
   #choice = el('fieldset', {}, el('legend', {class: 'hint'}, 'What should the sites do together?'));
@@ -57,18 +73,6 @@ export class JobEditor {
   /** @param {import('./catalogue.js').Catalogue} catalogue */
   offer(catalogue) {
     for (const each of this.#forms) each.offer(catalogue);
-  }
-
-  /**
-   * Shows a job that no form has written.
-   * @param {string} yaml
-   * @param {string} [stated] what the coordinator has stored of the job that it copies
-   */
-  edit(yaml, stated) {
-    this.#stated = stated;
-    this.#yaml.value = yaml;
-    this.#hideForm(true);
-    this.#setEdited(true);
   }
 
   /** Replaces the verdict until the draft changes. @param {string} text */
@@ -124,7 +128,7 @@ export class JobEditor {
     this.#changes++;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#check().catch(error => this.#judge('Not checked: ' + reason(error), 'warn')), QUIET_MILLIS);
-    sessionStorage.setItem(DRAFT_KEY, JSON.stringify({
+    sessionStorage.setItem(draftKey(), JSON.stringify({
       template: this.#form.template.id,
       values: Object.fromEntries(this.#forms.map(each => [each.template.id, each.typed()])),
       yaml: this.#edited ? this.#yaml.value : undefined,

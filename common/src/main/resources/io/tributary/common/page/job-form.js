@@ -7,8 +7,6 @@ import {control, grid, valuesOf, wordsOf} from './fields.js';
 /** @typedef {Record<string, import('./fields.js').Value>} Values */
 /** @typedef {{field?: string, message: string}} Problem */
 
-const COHORT = 'round.cohort';
-
 export class JobForm {
   /** An empty field is no error before the user has typed in it. @type {Set<string>} */
   #touched;
@@ -25,14 +23,13 @@ export class JobForm {
     this.controls = template.fields.map(field => control(field, saved[field.key]));
     this.element = el('div', {},
       grid(this.controls.filter(({field}) => !field.advanced)),
-      el('details', {class: 'field'},
+      el('details', {class: 'field', open: template.fields.some(({key, advanced, value}) => advanced && (saved[key] ?? value) !== value)},
         el('summary', {}, 'Privacy and more settings'),
         grid(this.controls.filter(({field}) => field.advanced))));
     for (const {field, element} of this.controls) {
       element.addEventListener('input', () => {
         this.#touched.add(field.key);
         this.#hideUnused();
-        if (field.offers === 'sites') this.#countSites();
         if (field.offers) this.offer(this.#catalogue);
       });
     }
@@ -75,13 +72,6 @@ export class JobForm {
 
   #sites() {
     return wordsOf(this.controls.find(({field}) => field.offers === 'sites')?.read() ?? '');
-  }
-
-  #countSites() {
-    const cohort = this.controls.find(({field}) => field.key === COHORT);
-    const input = cohort?.element.querySelector('input');
-    if (input && !cohort?.field.optional) input.value = String(this.#sites().length || cohort?.field.value);
-    this.#touched.add(COHORT);
   }
 
   #hideUnused() {

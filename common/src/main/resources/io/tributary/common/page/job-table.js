@@ -17,7 +17,7 @@ import {el, localTime, marked} from './dom.js';
  * @property {Record<string, string>} missingSites
  * @property {string} [owner]
  * @property {string} submittedAt
- * @property {{name: string, value?: number, loss?: number, noisy: boolean, caveat?: string}} [score]
+ * @property {{name: string, value?: number, loss?: number, noisy: boolean, caveat?: string, round?: number, without: string[]}} [score]
  */
 
 const MAX_NAMES = 4;
@@ -49,12 +49,22 @@ function sites({sites: present, missingSites}) {
   ];
 }
 
+/**
+ * What a score depends on.
+ * @param {NonNullable<Row['score']>} score
+ * @param {(string | undefined)[]} first
+ */
+function basis({noisy, round, without}, first) {
+  const parts = [...first, noisy && 'with noise', round && 'round ' + round, without.length > 0 && 'without ' + names(without)];
+  return el('div', {class: without.length > 0 ? 'basis warn' : 'basis'}, parts.filter(Boolean).join(', '));
+}
+
 /** @type {{name: string, key: (row: Row) => string | number | undefined, cell: (row: Row) => (Node | string)[]}[]} */
 const COLUMNS = [
   {name: 'job', key: row => row.job, cell: row => [el('a', {href: '#job=' + row.job}, row.job), note(row.purpose)]},
   {name: 'state', key: row => row.state, cell: state},
-  {name: 'score', key: row => row.score?.value, cell: ({score}) => score?.value === undefined ? [] : [figure(score.value), note(score.caveat ? `${score.name}, ${score.caveat}` : score.name)]},
-  {name: 'loss', key: row => row.score?.loss, cell: ({score}) => score?.loss === undefined ? [] : [figure(score.loss), note(score.noisy ? 'with noise' : '')]},
+  {name: 'score', key: row => row.score?.value, cell: ({score}) => score?.value === undefined ? [] : [figure(score.value), basis(score, [score.name, score.caveat])]},
+  {name: 'loss', key: row => row.score?.loss, cell: ({score}) => score?.loss === undefined ? [] : [figure(score.loss), score.value === undefined ? basis(score, []) : note(score.noisy ? 'with noise' : '')]},
   {name: 'task', key: row => row.kind, cell: row => [row.kind, note(row.dataset && 'on ' + row.dataset)]},
   {name: 'sites', key: row => row.sites.length, cell: sites},
   {name: 'owner', key: row => row.owner, cell: row => [row.owner ?? '', ...(row.study ? [note('study ' + row.study)] : [])]},

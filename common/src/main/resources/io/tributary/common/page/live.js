@@ -1,9 +1,10 @@
 // Keeps the sheet of a job or a site up to date.
 // A browser has only six connections to a host, so one tab holds a stream and the others poll.
-import {ask, nextPoll, poll} from './api.js';
+import {ask, events, nextPoll, poll} from './api.js';
 import {$} from './dom.js';
 import {keepingFocus} from './morph.js';
 import {showSections} from './sections.js';
+import {restoreTab} from './tabs.js';
 
 /** @typedef {(fresh: boolean) => void} Heard called for each answer; not fresh if the server is busy */
 
@@ -30,7 +31,6 @@ export async function listen(job, signal, heard) {
 }
 
 /**
- * By fetch, because EventSource cannot send a header.
  * @param {string} query
  * @param {AbortSignal} signal
  * @param {Heard} heard
@@ -38,27 +38,20 @@ export async function listen(job, signal, heard) {
 async function stream(query, signal, heard) {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENT_MILLIS);
-  const {body} = await ask('v1/events' + query, {signal: AbortSignal.any([signal, silence.signal])});
-  if (!body) throw new Error('no answer');
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
   /** @type {string[]} */
   let sections = [];
-  for (let piece = await reader.read(); !piece.done && !signal.aborted; piece = await reader.read()) {
+  for await (const event of events(await ask('v1/events' + query, {signal: AbortSignal.any([signal, silence.signal])}))) {
+    if (signal.aborted) return;
     clearTimeout(timer);
     timer = setTimeout(() => silence.abort(), SILENT_MILLIS);
-    const events = (rest + piece.value).split('\n\n');
-    rest = events.pop() ?? '';
-    for (const event of events) {
-      const fresh = event.startsWith('data:');
-      if (fresh) {
-        /** Null stands for an unchanged section. @type {(string | null)[]} */
-        const changes = JSON.parse(event.slice('data:'.length));
-        sections = changes.map((html, i) => html ?? sections[i]);
-        show(sections);
-      }
-      heard(fresh);
+    const fresh = event.startsWith('data:');
+    if (fresh) {
+      /** Null stands for an unchanged section. @type {(string | null)[]} */
+      const changes = JSON.parse(event.slice('data:'.length));
+      sections = changes.map((html, i) => html ?? sections[i]);
+      show(sections);
     }
+    heard(fresh);
   }
 }
 
@@ -71,4 +64,5 @@ function show([head, ...sections]) {
     showSections($('#result'), sections.slice(0, details));
     showSections($('#sheet'), sections.slice(details));
   });
+  restoreTab();
 }

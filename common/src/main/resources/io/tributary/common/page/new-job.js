@@ -1,9 +1,10 @@
 // The view that starts a job, or first shows its plan.
 import {Activity} from './activity.js';
-import {call, DRAFT_KEY, jobPath, post, reason, submit} from './api.js';
+import {call, draftKey, jobPath, post, submit} from './api.js';
 import {readCatalogue} from './catalogue.js';
-import {button, el} from './dom.js';
-import {JobEditor} from './job-editor.js';
+import {confirmed} from './confirm.js';
+import {$, button, el, say} from './dom.js';
+import {hasDraft, JobEditor, replaceDraft} from './job-editor.js';
 import {agreed, shown, verdict} from './plan.js';
 
 const CATALOGUE_MILLIS = 5000;
@@ -26,18 +27,33 @@ export async function refresh(signal) {
  * @param {URLSearchParams} wish its "new" may name a job to clone, or with "draft" one to continue
  */
 export async function open(place, signal, wish) {
-  if (!typed || !place.firstChild) build(place, await call('v1/templates'));
+  const original = wish.get('new');
+  const copied = original && await copy(original, wish.get('draft') ?? 'copy', signal);
+  if (copied || !typed || !place.firstChild) build(place, await call('v1/templates'));
   catalogueDue = 0;
   await refresh(signal);
-  const original = wish.get('new');
-  if (!original) return;
-  const written = await call(jobPath(original) + '/drafts').then(
-    drafts => drafts[wish.get('draft') ?? 'copy'] ?? {yaml: `# ${original} has no model to continue.`},
-    error => ({yaml: '# ' + reason(error)}));
-  if (signal.aborted) return;
-  editor.edit(written.yaml, written.stated);
+}
+
+/**
+ * Returns whether the draft is now a copy of that job.
+ * @param {string} job
+ * @param {string} kind
+ * @param {AbortSignal} signal
+ */
+async function copy(job, kind, signal) {
+  const drafts = await call(jobPath(job) + '/drafts').catch(error => {
+    if (!error.cause) throw error; // the server is away, and the page asks again
+    return {refusal: error.message};
+  });
+  signal.throwIfAborted();
   history.replaceState(null, '', '#new');
-  typed = true;
+  if (!drafts[kind]) {
+    say($('#problem'), drafts.refusal ?? `${job} has no model to continue.`);
+    return false;
+  }
+  if (hasDraft() && !await confirmed(`Replace your draft with a copy of ${job}?`, 'What you have typed under New job is lost.', 'Replace the draft')) return false;
+  replaceDraft(drafts[kind]);
+  return true;
 }
 
 /**
@@ -74,7 +90,7 @@ function build(place, templates) {
     const job = written && await agreed(await planned(written), written);
     if (!job) return;
     const name = await submit(job);
-    sessionStorage.removeItem(DRAFT_KEY);
+    sessionStorage.removeItem(draftKey());
     typed = false;
     if (!place.hidden) location.hash = 'job=' + name;
   }

@@ -1,11 +1,15 @@
 // What the shown job has made: its downloads, and its model to try.
 // It stands outside the live sheet, so that no update touches what is typed here.
-import {Activity} from './activity.js';
+import {Activity, runTask} from './activity.js';
 import {call, jobPath, may, post} from './api.js';
+import {Chat} from './chat.js';
 import {$, button, el, marked} from './dom.js';
-import {trialSection} from './trial.js';
+import {trialForm} from './trial.js';
 
 /** @typedef {{id: string, label: string, about: string}} Download */
+
+const WRITING = 'Writing: '; // as in Predictions.java
+const RECEIVER = 'the coordinator, and to no site';
 
 const place = $('#outputs');
 let asked = '';
@@ -36,10 +40,29 @@ export async function refresh() {
   const next = {job, downloads: JSON.stringify([outputs.downloads, outputs.note]), trial: JSON.stringify(outputs.trial)};
   if (next.downloads !== shown.downloads) place.children[0].replaceWith(downloadSection(job, outputs));
   if (outputs.trial && next.trial !== shown.trial && may('POST /v1/jobs/NAME/try')) {
-    place.children[1].replaceWith(trialSection(outputs.trial,
-      async (question, activity) => (await activity.task(jobPath(job) + '/try', question)).result, 'the coordinator, and to no site'));
+    place.children[1].replaceWith(el('section', {id: 'trial', class: 'larger'}, el('h2', {}, 'Try the model'), ...trial(jobPath(job) + '/try', outputs.trial)));
   }
   shown = {...next, trial: next.trial ?? shown.trial}; // a resumed job keeps its form
+}
+
+/**
+ * @param {string} route
+ * @param {import('./trial.js').Trial} form
+ */
+function trial(route, form) {
+  if (form.kind === 'none') return [el('p', {}, ...marked(form.obstacle))];
+  if (form.kind !== 'chat' && form.kind !== 'continuation') {
+    return trialForm(form, async (values, activity) => (await activity.task(route, {values})).result, RECEIVER);
+  }
+  /** @type {import('./chat.js').Model} */
+  const model = async (messages, show, signal) => {
+    const texts = messages.map(({content}) => content);
+    const history = texts.flatMap((answer, i) => i % 2 === 1 ? [{question: texts[i - 1], answer}] : []);
+    /** @param {string} line */
+    const progress = line => line.startsWith(WRITING) && show({text: line.slice(WRITING.length)});
+    show((await runTask(route, {values: {text: texts.at(-1)}, history}, progress, signal)).result);
+  };
+  return [new Chat(model, form.kind === 'chat', RECEIVER).element];
 }
 
 /**

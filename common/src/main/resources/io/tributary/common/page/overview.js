@@ -9,6 +9,7 @@ import {showSections} from './sections.js';
 /** @typedef {import('./job-table.js').Row} Row */
 
 const PAGE_ROWS = 50;
+const MAX_LISTED = 1000; // as in JobViews.java
 const COMPARE_MILLIS = 5000;
 
 const firstSteps = () => el('div', {class: 'steps'},
@@ -110,7 +111,7 @@ class Overview {
     this.#clear.hidden = selected.length === 0;
     this.#compare.disabled = selected.length === 0;
     say(this.#compare, selected.length === 0 ? 'Select jobs to compare' : `Compare ${selected.length} selected`);
-    say(this.#count, total === 0 ? 'No job was submitted yet.' : `${shown.length} of ${total} ${total === 1 ? 'job' : 'jobs'}`);
+    say(this.#count, total === 0 ? 'No job was submitted yet.' : `${shown.length} of ${total < MAX_LISTED ? '' : 'the newest '}${total} ${total === 1 ? 'job' : 'jobs'}`);
   }
 
   /** Asks only if a selected job has changed. */

@@ -17,7 +17,7 @@ const complain = error => say($('#problem'), reason(error));
  * @param {'good' | 'warn' | ''} mood
  */
 function showConnection(text, mood) {
-  say($('#link'), text + (mood === 'warn' ? ': this is the last that was seen' : ''));
+  say($('#link'), mood === 'warn' ? `${text.replace(/\.$/, '')}. The page keeps trying, and this is the last that was seen.` : text);
   $('#link').className = mood;
   document.body.classList.toggle('stale', mood !== 'good');
   document.title = (document.querySelector('main > :not([hidden]) h1')?.textContent ?? '') + ' · Tributary';
@@ -84,7 +84,7 @@ async function followSheet(job, signal) {
   const outputs = may('GET /v1/jobs/NAME/outputs') ? await import('./outputs.js') : null;
   if (!$('#head').firstChild) outputs?.refresh(); // takes away those of the job before
   await listen(job, signal, fresh => {
-    showConnection(fresh ? 'live' : 'busy', fresh ? 'good' : 'warn');
+    showConnection(fresh ? 'live' : 'The server is busy', fresh ? 'good' : 'warn');
     outputs?.refresh();
   });
 }

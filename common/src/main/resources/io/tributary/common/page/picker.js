@@ -19,8 +19,10 @@ export function picker(label, chosen, choose) {
     element,
     /** @param {import('./catalogue.js').Option[]} options */
     show(options) {
-      fill(element, options.slice(0, MAX_BOXES).map(({value, note}) =>
-        el('label', {}, el('input', {type: 'checkbox', value}), value, el('span', {class: 'warn'}, note && ` (${note})`))));
+      const boxes = options.slice(0, MAX_BOXES).map(({value, note}) =>
+        el('label', {}, el('input', {type: 'checkbox', value}), value, el('span', {class: 'warn'}, note && ` (${note})`)));
+      const rest = options.length - boxes.length;
+      fill(element, rest === 0 ? boxes : [...boxes, el('span', {class: 'hint'}, `and ${rest} more, whose names you can type`)]);
       const names = chosen();
       for (const box of element.querySelectorAll('input')) box.checked = names.includes(box.value);
     },

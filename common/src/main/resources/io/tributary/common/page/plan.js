@@ -9,13 +9,12 @@ import {el, marked, table} from './dom.js';
  */
 
 /** Empty if the job runs as it was written. @param {Plan} plan */
-export function verdict({outcome, quorum, checks, undecided, costs}) {
-  if (outcome === 'refuse') return `With these sites, the job cannot reach its quorum of ${quorum}.`;
-  if (outcome === 'wait') return 'The job has to wait for sites that are away or have not decided.';
-  if (costs.length > 0) return 'With these sites, the job gives a weaker model.';
-  const all = Object.values(checks);
-  const unable = all.filter(check => check.refusal).length - undecided.length;
-  return unable > 0 ? `${unable} of ${all.length} sites cannot take part. The job goes on without them.` : '';
+export function verdict(plan) {
+  if (plan.outcome === 'refuse') return `With these sites, the job cannot reach its quorum of ${plan.quorum}, so it is not started.`;
+  if (plan.outcome === 'wait') return 'The job has to wait for sites that are away or have not decided.';
+  if (plan.costs.length > 0) return 'With these sites, the job gives a weaker model.';
+  const unable = declining(plan).length;
+  return unable > 0 ? `${unable} of ${Object.keys(plan.checks).length} sites cannot take part. The job goes on without them.` : '';
 }
 
 /** @param {Plan} plan */
@@ -37,13 +36,19 @@ export function shown({methodName, checks, undecided, away, notes, warnings, cos
  * @param {Plan} plan
  * @param {string} job
  */
-export async function agreed({outcome, costs, alternatives}, job) {
-  if (outcome === 'refuse') return undefined;
-  if (costs.length === 0) return job;
-  const jobs = new Map(alternatives.map(({action, body}) => [action, body]));
+export async function agreed(plan, job) {
+  if (plan.outcome === 'refuse') return undefined;
+  const declines = declining(plan).map(([site, {refusal}]) => `${site} declines: ${refusal}.`);
+  if (plan.costs.length + declines.length === 0) return job;
+  const jobs = new Map(plan.alternatives.map(({action, body}) => [action, body]));
   jobs.set('Start as planned', job);
-  return jobs.get(await chosen('Start, although the model will be weaker?', costs.join(' '), [...jobs.keys()]));
+  const question = plan.costs.length > 0 ? 'Start, although the model will be weaker?' : 'Start, although not every site takes part?';
+  return jobs.get(await chosen(question, [...plan.costs, ...declines].join(' '), [...jobs.keys()]));
 }
+
+/** @param {Plan} plan */
+const declining = ({checks, undecided, away}) =>
+  Object.entries(checks).filter(([site, {refusal}]) => refusal && !undecided.includes(site) && !Object.hasOwn(away, site));
 
 /**
  * @param {string} site

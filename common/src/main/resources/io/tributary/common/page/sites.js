@@ -12,6 +12,25 @@ import {fill, keepingFocus} from './morph.js';
 /** @type {Record<string, string>} */
 const MOODS = {connected: 'good', away: 'warn', invited: ''};
 
+/** A site that is invited again has two rows, and the button of each ends only what its row shows. */
+const ENDINGS = {
+  revoke: {
+    label: 'Revoke',
+    subject: '',
+    confirm: 'Revoke the site',
+    consequence: 'It is cut off at once, and its key and any invitation stop working for good. '
+      + 'What it has contributed stays in the models. It can come back with a new invitation.',
+    done: 'is revoked',
+  },
+  withdraw: {
+    label: 'Withdraw',
+    subject: 'the invitation of ',
+    confirm: 'Withdraw the invitation',
+    consequence: 'Nobody can join with it any more. A site that has joined under this name goes on working.',
+    done: 'is no longer invited',
+  },
+};
+
 /**
  * @param {HTMLElement} place
  * @param {AbortSignal} signal
@@ -29,8 +48,8 @@ function build(place, {address, obstacle}) {
   const activity = new Activity();
   const list = el('div', {id: 'enrolments', tabindex: -1});
   list.addEventListener('click', ({target}) => {
-    const site = target instanceof HTMLElement && target.dataset.revoke;
-    if (site) activity.run(() => revoke(site));
+    const {site, ending} = target instanceof HTMLElement ? target.dataset : {};
+    if (site && (ending === 'revoke' || ending === 'withdraw')) activity.run(() => end(site, ending));
   });
   place.replaceChildren(el('section', {class: 'larger'}, el('h1', {}, 'Sites'), list, activity.element));
   if (may('POST /v1/sites/NAME/invite')) {
@@ -59,24 +78,28 @@ function row({site, state, until}, presence) {
   const admission = presence?.ejected ? 'ejected' : connection;
   const shown = state === 'valid' ? admission : state;
   const open = until && state !== 'revoked';
+  const ending = state === 'invited' ? 'withdraw' : 'revoke';
+  const {label, subject} = ENDINGS[ending];
   return [
     site,
     el('div', {class: MOODS[shown] ?? 'bad'}, shown,
       el('div', {class: 'hint'}, open ? `${state === 'invited' ? 'until' : 'certificate until'} ${localTime(until)}` : '')),
-    open && may('POST /v1/sites/NAME/revoke')
-      ? el('button', {class: 'danger', 'data-revoke': site, 'aria-label': 'Revoke ' + site}, 'Revoke')
+    open && may('POST /v1/sites/NAME/' + ending)
+      ? el('button', {class: 'danger', 'data-site': site, 'data-ending': ending, 'aria-label': `${label} ${subject}${site}`}, label)
       : '',
   ];
 }
 
-/** @param {string} site */
-async function revoke(site) {
-  const consequence = 'It is cut off at once, and its key and any invitation stop working for good. '
-    + 'What it has contributed stays in the models. It can come back with a new invitation.';
-  if (!await confirmed(`Revoke ${site}?`, consequence, 'Revoke the site')) return '';
-  await post(`v1/sites/${site}/revoke`);
+/**
+ * @param {string} site
+ * @param {keyof typeof ENDINGS} ending
+ */
+async function end(site, ending) {
+  const {label, subject, confirm, consequence, done} = ENDINGS[ending];
+  if (!await confirmed(`${label} ${subject}${site}?`, consequence, confirm)) return '';
+  await post(`v1/sites/${site}/${ending}`);
   $('#enrolments').focus(); // its button goes
   document.querySelector(`[data-invited="${site}"]`)?.remove();
   await refresh();
-  return `${site} is revoked.`;
+  return `${site} ${done}.`;
 }

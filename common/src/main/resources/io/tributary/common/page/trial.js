@@ -1,71 +1,73 @@
-// Tries a model on a text, an image, a row or a conversation.
+// Tries a model on a text, an image or a row. An answer stands only beside the input that gave it.
 import {Activity} from './activity.js';
-import {button, el, form, marked, table} from './dom.js';
+import {el, form, table} from './dom.js';
 import {control, grid, valuesOf} from './fields.js';
 
 /** @typedef {{text: string, scores: {label: string, probability: number}[], note: string}} Answer */
+/** @typedef {{kind: string, fields: import('./fields.js').Field[], obstacle: string}} Trial */
 
-/** @typedef {{values: Record<string, unknown>, history: {question: string, answer: string}[]}} Question */
-
-const VERBS = {row: 'Predict', text: 'Predict', image: 'Predict', entities: 'Find entities', continuation: 'Continue', chat: 'Send'};
 const MAX_IMAGE_MB = 12; // as in Trial.java
+const MAX_CLASSES = 10;
 
 /**
- * @param {{kind: keyof typeof VERBS | 'none', fields: import('./fields.js').Field[], obstacle: string}} trial
- * @param {(question: Question, activity: Activity) => Promise<Answer>} send
+ * @param {Trial} trial
+ * @param {(values: Record<string, unknown>, activity: Activity) => Promise<Answer>} send
  * @param {string} receiver who gets the input
  */
-export function trialSection({kind, fields, obstacle}, send, receiver) {
-  const section = el('section', {id: 'trial', class: 'larger'}, el('h2', {}, 'Try the model'));
-  if (kind === 'none') {
-    section.append(el('p', {}, ...marked(obstacle)));
-    return section;
-  }
-  const controls = fields.map(field => control(field));
+export function trialForm({kind, fields}, send, receiver) {
+  const controls = fields.map(field => control({...field, markRequired: kind === 'row'}));
   const activity = new Activity();
   const answers = el('div', {role: 'log', 'aria-label': 'Answers'});
-  /** @type {{question: string, answer: string}[]} */
-  const history = [];
-
   const upload = el('input', {id: 'trial-image', type: 'file', 'aria-describedby': 'trial-image-hint'});
   const chooser = el('div', {class: 'field wide'}, el('label', {for: upload.id}, 'Image'), upload,
     el('p', {id: 'trial-image-hint', class: 'hint'}, `PNG, JPEG, TIFF, BMP, WebP or DICOM, of at most ${MAX_IMAGE_MB} MB.`));
-
-  /** @returns {Promise<Answer>} */
-  async function ask() {
-    const values = kind === 'image' ? {image: await base64(upload.files?.[0])} : valuesOf(controls);
-    return send({values, history}, activity);
-  }
+  let changes = 0;
 
   async function predict() {
+    const asked = changes;
     answers.replaceChildren();
-    const {text, scores, note} = await ask();
-    answers.append(kind === 'continuation' ? el('p', {class: 'turn'}, text) : el('p', {}, 'Prediction: ', el('strong', {}, text)));
-    if (scores.length > 0) answers.append(table([kind === 'entities' ? 'entity' : 'class', 'probability'], scores.map(row)));
-    return note;
+    if (!isComplete(controls)) return '';
+    const answer = await send(kind === 'image' ? {image: await base64(upload.files?.[0])} : valuesOf(controls), activity);
+    if (asked !== changes) return 'You have changed the input meanwhile, so its answer is not shown.';
+    answers.append(...shown(answer, kind));
+    return '';
   }
 
-  async function chat() {
-    const question = String(controls[0].read());
-    const {text, note} = await ask();
-    history.push({question, answer: text});
-    answers.append(el('p', {class: 'turn own'}, question), el('p', {class: 'turn'}, text));
-    if (controls[0].read() === question) inputs.reset(); // unless the next message is being typed
-    return note;
-  }
-
-  async function forget() {
-    history.length = 0;
-    answers.replaceChildren();
-  }
-
-  const inputs = form(() => activity.run(kind === 'chat' ? chat : predict), kind === 'image' ? chooser : grid(controls),
+  const inputs = form(() => activity.run(predict), kind === 'image' ? chooser : grid(controls),
     el('div', {class: 'actions'},
-      el('button', {class: 'primary'}, VERBS[kind]),
-      kind === 'chat' ? button('New conversation', () => activity.run(forget)) : '',
+      el('button', {class: 'primary'}, kind === 'entities' ? 'Find entities' : 'Predict'),
       el('span', {class: 'hint'}, `${kind === 'image' ? 'The file' : 'What you type'} goes to ${receiver}.`)));
-  section.append(...kind === 'chat' ? [answers, inputs] : [inputs, answers], activity.element);
-  return section;
+  inputs.addEventListener('input', ({target}) => {
+    changes++;
+    answers.replaceChildren();
+    activity.clearError();
+    controls.find(({element}) => target instanceof Node && element.contains(target))?.complain('');
+  });
+  return [inputs, answers, activity.element];
+}
+
+/** Marks the required fields that are empty. @param {import('./fields.js').Control[]} controls */
+function isComplete(controls) {
+  const empty = controls.filter(({read}) => !String(read()).trim());
+  const missing = empty.filter(({field}) => !field.optional);
+  for (const {field, complain} of missing) complain(field.type === 'choice' ? 'Choose one.' : 'Fill this in.');
+  missing[0]?.focus();
+  if (missing.length === 0 && empty.length > 0 && empty.length === controls.length) throw new Error('Enter at least one value.');
+  return missing.length === 0;
+}
+
+/**
+ * @param {Answer} answer
+ * @param {string} kind
+ */
+function shown({text, scores, note}, kind) {
+  const listed = kind === 'entities' ? scores : scores.slice(0, MAX_CLASSES);
+  return [
+    el('p', {}, 'Prediction: ', el('strong', {}, text)),
+    el('p', {class: 'warn'}, note ?? ''),
+    listed.length > 0 ? table([kind === 'entities' ? 'entity' : 'class', 'probability'], listed.map(row)) : '',
+    el('p', {class: 'hint'}, listed.length < scores.length ? `These are the likeliest ${listed.length} of ${scores.length} classes.` : ''),
+  ];
 }
 
 /**
@@ -85,5 +87,11 @@ function base64(file) {
 
 /** @param {Answer['scores'][number]} score */
 function row({label, probability}) {
-  return [label, el('span', {}, el('progress', {value: probability, 'aria-hidden': 'true'}), `${(100 * probability).toFixed(1)} %`)];
+  return [label, el('span', {}, el('progress', {value: probability, 'aria-hidden': 'true'}), percent(probability))];
+}
+
+/** Rounding must not claim certainty. @param {number} probability */
+function percent(probability) {
+  if (probability > 0.999) return 'over 99.9 %';
+  return probability < 0.001 ? 'under 0.1 %' : `${(100 * probability).toFixed(1)} %`;
 }

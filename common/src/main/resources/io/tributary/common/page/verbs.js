@@ -1,5 +1,5 @@
 // What the buttons of a sheet do.
-import {jobPath, may, post} from './api.js';
+import {call, jobPath, may, post} from './api.js';
 import {confirmed} from './confirm.js';
 
 const ROUTES = {
@@ -40,5 +40,14 @@ async function agreed(verb, job) {
   if (verb === 'delete') {
     return confirmed(`Delete ${job}?`, "Its models or its result are deleted for good. Its scores, its signed log and the sites' copies stay.", 'Delete the job');
   }
-  return verb !== 'stop' || confirmed(`Stop ${job}?`, 'It cannot be resumed. Its newest model stays.', 'Stop the job');
+  return verb !== 'stop' || confirmed(`Stop ${job}?`, 'It cannot be resumed. ' + await keptByStop(job), 'Stop the job');
+}
+
+/** @param {string} job */
+async function keptByStop(job) {
+  const {keep, rounds, analysis} = await call(jobPath(job) + '/spec');
+  if (analysis || rounds === 0) return 'It will have no result.';
+  return keep === 'best'
+    ? 'It keeps the model with the lowest validation loss, which may be of an earlier round than the newest.'
+    : 'It keeps the model of its newest round.';
 }

@@ -1,5 +1,7 @@
 package io.tributary.coordinator.admin;
 
+import io.tributary.coordinator.form.FilledForm;
+import java.math.MathContext;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobClasses;
@@ -25,9 +27,12 @@ import org.jspecify.annotations.Nullable;
 /** What the page's editor begins with when it copies a job, or continues its model. */
 @NullMarked
 final class JobDrafts {
-  /** The text to edit, and the stored keys that spare reading its checkpoint again. */
+  /**
+   * The text to edit, the stored keys that spare reading its checkpoint again, and the same job as
+   * a form if one can hold it.
+   */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  record Text(String yaml, @Nullable String stated) {}
+  record Text(String yaml, @Nullable String stated, @Nullable FilledForm form) {}
 
   /**
    * The answer, with the labels that sites have sent. A job without a model has no continued draft.
@@ -93,15 +98,17 @@ final class JobDrafts {
       changes.put("model.initial-weights", "'" + weights + "'");
     }
     StatedJob draft = EditedJobs.of(stored.of(job), List.of(), changes, "the draft");
+    String name = freeName();
     return new Text(
         comments.stream().map(line -> "# " + line + "\n").collect(Collectors.joining())
             + "name: "
-            + freeName()
+            + name
             + "\n"
-            + ConfigReader.toYaml(draft.keys()).replaceAll("(?m)^(name: .*|---)\n", ""),
+            + ConfigReader.toYaml(draft.keys(), MathContext.UNLIMITED).replaceAll("(?m)^(name: .*|---)\n", ""),
         draft.pretrained() == null
             ? null
-            : (weights == null ? draft : draft.continuing(stated, job.spec())).toJson());
+            : (weights == null ? draft : draft.continuing(stated, job.spec())).toJson(),
+        FilledForm.of(draft.keys().deepCopy().put("name", name)).orElse(null));
   }
 
   private String freeName() {

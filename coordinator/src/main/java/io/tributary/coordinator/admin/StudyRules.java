@@ -47,6 +47,7 @@ final class StudyRules {
         "POST /v1/sites/NAME/eject",
         "POST /v1/sites/NAME/readmit",
         "POST /v1/sites/NAME/invite", // the new site would get the models of other studies
+        "POST /v1/sites/NAME/withdraw",
         "POST /v1/sites/NAME/revoke");
     declare(
         Rule.SHARED,

@@ -26,6 +26,8 @@ public record Draft(
   /** How messages call a draft. */
   public static final String SOURCE = "the job";
 
+  private static final Field COHORT = Field.number(Submission.COHORT, "Sites");
+
   /** What is wrong, and the key of the form's field if it is about one. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Problem(@Nullable String field, String message) {}
@@ -68,8 +70,8 @@ public record Draft(
     DraftReader.read(yaml, Set.of(), DraftReader.Origin.ANY_YAML);
   }
 
-  /** Writes and checks the job of a template's values. */
-  public static Draft ofForm(String template, JsonNode values, Set<String> taken) {
+  /** Writes and checks the job of a template's values, for a federation of so many sites. */
+  public static Draft ofForm(String template, JsonNode values, int sites, Set<String> taken) {
     List<Field> fields =
         Template.named(template).fields().stream()
             .filter(field -> field.isUsedWith(values))
@@ -86,6 +88,11 @@ public record Draft(
         problems.add(new Problem(field.key(), String.valueOf(e.getMessage())));
         completed.put(field, FormYaml.placeholder(field));
       }
+    }
+    // Other jobs take whoever accepts them, but an analysis must say for how many sites it waits.
+    if (Template.named(template).isAnalysis() && values.path("sites").asText("").isBlank()) {
+      stated.put(COHORT, String.valueOf(sites));
+      completed.put(COHORT, String.valueOf(sites));
     }
     stated.values().removeIf(String::isEmpty);
     completed.values().removeIf(String::isEmpty);

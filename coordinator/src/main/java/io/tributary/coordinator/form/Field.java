@@ -90,20 +90,25 @@ public record Field(
         key, label, Type.LONG_TEXT, null, null, false, false, List.of(), Map.of(), null);
   }
 
-  /** A cell of a table: a number, or with levels a category. */
-  public static Field cell(String column, @Nullable List<String> levels, boolean optional) {
+  /** A number that must be given. */
+  static Field number(String key, String label) {
+    return new Field(key, label, Type.NUMBER, null, null, false, false, List.of(), Map.of(), null);
+  }
+
+  /** A cell of a table: a number, or with levels a category. It is empty at first. */
+  public static Field cell(
+      String column, @Nullable List<String> levels, boolean optional, String hint) {
     List<Choice> choices =
         levels == null
             ? List.of()
-            : Stream.concat(
-                    levels.stream().map(level -> new Choice(level, level)),
-                    optional ? Stream.of(new Choice("", "(missing)")) : Stream.empty())
+            : Stream.concat(Stream.of(""), levels.stream())
+                .map(level -> new Choice(level, level))
                 .toList();
     return new Field(
         column,
         column,
         levels == null ? Type.NUMBER : Type.CHOICE,
-        null,
+        hint,
         null,
         optional,
         false,

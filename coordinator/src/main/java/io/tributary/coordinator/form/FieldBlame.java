@@ -20,7 +20,7 @@ final class FieldBlame {
 
   /** Keys that no form has, each with the key that it follows from. */
   private static final Map<String, String> DERIVED =
-      Map.of("round.quorum", "round.cohort", "data.classes", "data.entities");
+      Map.of("round.quorum", "sites", "round.cohort", "sites", "data.classes", "data.entities");
 
   private FieldBlame() {}
 

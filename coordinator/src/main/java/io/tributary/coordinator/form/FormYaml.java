@@ -147,7 +147,7 @@ final class FormYaml {
   }
 
   private static String number(String label, String text) {
-    return Field.cell(label, null, false).accept(text);
+    return Field.number(label, label).accept(text);
   }
 
   private static String list(String text) {

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 public record Template(String id, String title, String about, List<Field> fields) {
   private static final String FILE = "templates.yaml";
   private static final String STUDY = "study";
-  private static final String COHORT = "round.cohort";
 
   /** Read on first use. */
   private static final class Known {
@@ -31,14 +30,9 @@ public record Template(String id, String title, String about, List<Field> fields
     }
   }
 
-  /** All of them, set for a federation of so many sites. */
-  public static List<Template> all(int sites) {
-    return Known.ALL.stream().map(template -> template.withCohort(sites)).toList();
-  }
-
-  /** The same for a person who must choose one of some studies, unless those are null. */
-  public static List<Template> all(int sites, @Nullable Set<String> studies) {
-    return all(sites).stream()
+  /** All of them, for a person who must choose one of some studies, unless those are null. */
+  public static List<Template> all(@Nullable Set<String> studies) {
+    return Known.ALL.stream()
         .map(template -> studies == null ? template : template.choosingAmong(studies))
         .toList();
   }
@@ -67,16 +61,7 @@ public record Template(String id, String title, String about, List<Field> fields
                     .formatted(OneLine.of(id), Known.ALL.stream().map(Template::id).toList())));
   }
 
-  private Template withCohort(int sites) {
-    return new Template(
-        id,
-        title,
-        about,
-        fields.stream()
-            .map(field ->
-                field.key().equals(COHORT) && !field.optional()
-                    ? Kinds.with(field, "value", String.valueOf(sites))
-                    : field)
-            .toList());
+  boolean isAnalysis() {
+    return fields.stream().anyMatch(field -> field.key().startsWith("analysis."));
   }
 }

@@ -1,5 +1,7 @@
 package io.tributary.coordinator.page;
 
+import java.util.Optional;
+import io.tributary.common.job.JobYaml;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.analysis.result.BoostedTrees;
@@ -50,6 +52,7 @@ public final class ComparedJobs {
     int plotted;
     @Nullable JobView seen;
     Map<String, List<Point>> byMetric = Map.of();
+    Optional<JobScore> kept = Optional.empty();
 
     Curves(JobRow row) {
       this.row = row;
@@ -74,6 +77,7 @@ public final class ComparedJobs {
         byMetric = new LinkedHashMap<>();
         curves.forEach((measure, curve) -> byMetric.put(measure.head(row.spec()), curve.points()));
       }
+      kept = JobScore.stored(row.spec(), view, ledger);
       seen = view;
     }
 
@@ -109,9 +113,10 @@ public final class ComparedJobs {
             sections.add(
                 new LargeChart(
                     "Validation " + metric,
-                    "Values are comparable only for the same task and validation sets.",
+                    "The legend has each job's last value. Values are comparable only for the same task and validation sets.",
                     false,
                     jobs.stream().map(job -> job.line(metric)).toList())));
+    sections.addAll(keptModels(jobs));
     List<String> without =
         jobs.stream()
             .filter(job -> job.metrics().findAny().isEmpty())
@@ -129,6 +134,29 @@ public final class ComparedJobs {
       sections.add(differences);
     }
     return sections;
+  }
+
+  /** A job may keep an earlier model than its last, so the table of jobs has other values. */
+  private List<Section> keptModels(List<Curves> jobs) {
+    List<List<Object>> rows = new ArrayList<>();
+    for (Curves job : jobs) {
+      job.kept.ifPresent(score ->
+          rows.add(
+              Sheet.row(
+                  job.row.name(),
+                  score.round(),
+                  score.value() == null ? null : score.name() + " " + Sheet.number(score.value()),
+                  score.loss(),
+                  score.noisy() ? "with noise" : null,
+                  String.join(", ", score.without()))));
+    }
+    return rows.isEmpty()
+        ? List.of()
+        : List.of(
+            new Sheet.Table(
+                "The model that each job keeps",
+                List.of("job", "of round", "score", "loss", "privacy", "scored without"),
+                rows));
   }
 
   private Curves curves(String name, List<JobView> all) {
@@ -201,6 +229,9 @@ public final class ComparedJobs {
           .propertyStream()
           .map(part -> part.getKey() + ": " + text(part.getValue()))
           .collect(Collectors.joining(", "));
+    }
+    if (value.isFloatingPointNumber()) {
+      return value.decimalValue().round(JobYaml.SIX_DIGITS).stripTrailingZeros().toPlainString();
     }
     return value.isArray()
         ? value.valueStream().map(ComparedJobs::text).toList().toString()

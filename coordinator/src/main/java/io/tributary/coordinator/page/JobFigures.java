@@ -4,6 +4,7 @@ import static io.tributary.common.config.UserErrorException.usage;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import java.util.function.Function;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Verdict;
@@ -91,10 +92,10 @@ final class JobFigures {
             usage("there is no job " + OneLine.of(name) + ": `tributary job list` shows all"));
   }
 
-  Section yaml() {
+  Section yaml(Function<JobSpec, String> writer) {
     return new Sheet.Text(
         job.method().isAnalysis() ? "The job" : "The job, with all defaults",
-        JobYaml.forReading(job));
+        writer.apply(job));
   }
 
   Cell state(ShownState state, int round, String reason) {
@@ -174,6 +175,17 @@ final class JobFigures {
             all.scores() == null ? null : all.scores().verdict(),
             "the scores cover",
             kept.flatMap(ClassFigures::coverage).map(text -> Cell.of(text, Look.WARN)).orElse(null),
+            "the scores are of",
+            kept.filter(_ -> job.rounds() > 0)
+                .map(round ->
+                    (round.isInitial() ? "the model before training" : "round " + round.number())
+                        + (result.rounds().stream()
+                                .anyMatch(later ->
+                                    later.isEvaluated() && later.number() > round.number())
+                            ? ", whose model the job keeps"
+                            : "")
+                        + (job.protectsRecords() ? ", with noise" : ""))
+                .orElse(null),
             "validated on",
             kept.filter(Round::isScoredBySites)
                 .map(round -> round.scoredSites(view))

@@ -126,7 +126,7 @@ public final class JobOverview {
   private Row row(JobView view, JobSpec job) {
     Optional<JobScore> score =
         isAtWork(view)
-            ? JobScore.ofNewest(job, statuses.apply(view).history())
+            ? JobScore.ofNewest(job, view, statuses.apply(view).history())
             : JobScore.stored(job, view, ledger);
     return new Row(
         view.job(),

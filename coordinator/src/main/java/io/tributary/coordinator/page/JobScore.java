@@ -33,6 +33,8 @@ import org.slf4j.LoggerFactory;
  * @param value absent if the job reports only a loss
  * @param noisy whether differential privacy has added noise to the loss
  * @param caveat why the value flatters the model, if it does
+ * @param round of the model; absent for trees
+ * @param without the job's sites whose data the value does not cover
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record JobScore(
@@ -40,11 +42,13 @@ public record JobScore(
     @Nullable Double value,
     @Nullable Double loss,
     boolean noisy,
-    @Nullable String caveat) {
+    @Nullable String caveat,
+    @Nullable Integer round,
+    List<String> without) {
   private static final Logger LOG = LoggerFactory.getLogger(JobScore.class);
 
-  static Optional<JobScore> ofNewest(JobSpec job, List<RoundRecord> history) {
-    return of(RunResult.of(job, history));
+  static Optional<JobScore> ofNewest(JobSpec job, JobView view, List<RoundRecord> history) {
+    return of(RunResult.of(job, history), view);
   }
 
   /**
@@ -59,7 +63,7 @@ public record JobScore(
           .map(json -> RunResult.of(job, view, List.of(parsed(json))))
           .filter(result -> result.kept().isPresent())
           .findFirst()
-          .flatMap(JobScore::of);
+          .flatMap(result -> of(result, view));
     } catch (UserErrorException | LedgerException e) {
       LOG.warn("the score of job {} cannot be read: {}", view.job(), e.getMessage());
       return Optional.empty();
@@ -87,15 +91,15 @@ public record JobScore(
         .map(BoostedTrees.Validation::classification)
         .map(of ->
             RareClass.beside(of.majorityAccuracy()) && of.auc() != null
-                ? new JobScore("AUC", of.auc(), loss, false, null)
-                : new JobScore("accuracy", of.accuracy(), loss, false, null))
+                ? new JobScore("AUC", of.auc(), loss, false, null, null, List.of())
+                : new JobScore("accuracy", of.accuracy(), loss, false, null, null, List.of()))
         .or(() ->
             found
                 .map(BoostedTrees.Validation::regression)
-                .map(of -> new JobScore("RMSE", of.rmse(), null, false, null)));
+                .map(of -> new JobScore("RMSE", of.rmse(), null, false, null, null, List.of())));
   }
 
-  private static Optional<JobScore> of(RunResult result) {
+  private static Optional<JobScore> of(RunResult result, JobView view) {
     JobSpec job = result.job();
     Measure main = result.main() == Measure.LOSS ? Measure.headline(job) : result.main();
     return result
@@ -108,7 +112,9 @@ public record JobScore(
                 kept.all().value(main),
                 kept.recorded().loss(),
                 job.protectsRecords(),
-                caveat(kept, main)));
+                caveat(kept, main),
+                kept.number(),
+                kept.isScoredBySites() ? kept.scoredSites(view).others() : List.of()));
   }
 
   private static @Nullable String caveat(Round kept, Measure main) {

@@ -3,6 +3,7 @@ package io.tributary.coordinator.page;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
+import io.tributary.common.job.JobYaml;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
@@ -39,7 +40,7 @@ import java.util.TreeMap;
 /** A job's live page. Used by one thread at a time. */
 public final class LiveSheet {
 
-  private static final int LIVE_ROUNDS = 10;
+  private static final int TIMED_ROUNDS = 10;
 
   // One more round hardly shows in a long curve, and plotting is much of the page's cost.
   private static final int LONG_CURVE = 100;
@@ -54,14 +55,14 @@ public final class LiveSheet {
   // Of the history that was drawn last.
   private List<RoundRecord> history;
   private Map<String, String> troubles;
-  private Section rounds;
   private Section settings;
 
-  // The plots on the page, and the newest round in them.
+  // The plots and the table of rounds on the page, and the newest round in them.
   private List<Section> answer = List.of();
   private List<Section> belowAnswer = List.of();
   private List<Section> lossBySite = List.of();
   private List<Section> costs = List.of();
+  private Section rounds;
   private int plottedRound = -1;
 
   public LiveSheet(Ledger ledger, String name, X509Certificate root) {
@@ -69,7 +70,7 @@ public final class LiveSheet {
     this.job = row.spec();
     this.figures = new JobFigures(ledger, row);
     this.log = new VerifiedLog(ledger, row, root);
-    this.yaml = figures.yaml();
+    this.yaml = figures.yaml(JobYaml::rounded);
   }
 
   public static Sheet withoutJobs(SortedMap<String, Sites.LastWord> words) {
@@ -113,23 +114,28 @@ public final class LiveSheet {
     JobStatus status = details.status();
     RunResult result = RunResult.of(job, details);
     if (!status.history().equals(history)) {
-      int size = status.history().size();
-      List<Round> newest =
-          new ArrayList<>(result.rounds().subList(Math.max(0, size - LIVE_ROUNDS), size));
-      Collections.reverse(newest);
       history = status.history();
       troubles = result.troubles();
-      rounds = new RoundSections(job, /* simulated= */ false).table(newest);
       settings = figures.settings(history);
     }
     Optional<Section> wait = JobWaits.of(view, status, all);
     List<Section> sections = new ArrayList<>(List.of(head(view, status, result, wait.isPresent())));
     wait.or(() -> JobWaits.absent(view)).ifPresent(sections::add);
+    if (history.size() == JobStatus.MAX_HISTORY && history.getFirst().round() > 0) {
+      sections.add(
+          new Sheet.Prose(
+              "Earlier rounds",
+              Look.PLAIN,
+              List.of(
+                  "The curves and the table of rounds begin at round %d. The report has all."
+                      .formatted(history.getFirst().round()))));
+    }
     if (!plotsMayLag(view)) {
       answer = new ResultTab(result).answer();
       belowAnswer = new ResultTab(result).details();
       lossBySite = new JobCharts(result).lossBySite();
       costs = new JobCharts(result).costs();
+      rounds = new RoundSections(job, /* simulated= */ false).table(result.rounds().reversed());
       plottedRound = history.isEmpty() ? -1 : history.get(history.size() - 1).round();
     }
     sections.add(ResultTab.RESULT);
@@ -265,7 +271,7 @@ public final class LiveSheet {
   /** By the median of the last rounds. */
   private String timeLeft(JobView view) {
     double[] seconds =
-        history.subList(Math.max(0, history.size() - LIVE_ROUNDS), history.size()).stream()
+        history.subList(Math.max(0, history.size() - TIMED_ROUNDS), history.size()).stream()
             .filter(record -> record.outcome().equals("committed"))
             .mapToDouble(RoundRecord::seconds)
             .sorted()

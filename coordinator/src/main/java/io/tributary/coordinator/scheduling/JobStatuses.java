@@ -207,7 +207,7 @@ final class JobStatuses {
         .map(this::liveStatus)
         .or(() ->
             Optional.ofNullable(lastStatuses.get(row.runId()))
-                .map(last -> withConnections(JobViews.in(last, row))))
+                .map(last -> withConnections(views.in(last, row))))
         .orElseGet(() -> views.status(row, sites.names()));
   }
 }

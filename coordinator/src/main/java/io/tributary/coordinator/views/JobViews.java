@@ -357,13 +357,13 @@ public final class JobViews {
     listed = null;
   }
 
-  /** The last status of a job, in the state that the ledger has it in now. */
-  public static JobStatus in(JobStatus last, JobRow row) {
+  /** The last status of a job, in the state and at the round that the ledger has it in now. */
+  public JobStatus in(JobStatus last, JobRow row) {
     return new JobStatus(
         last.job(),
         row.shownState().toString(),
         row.reason().isEmpty() ? null : row.reason(),
-        last.round(),
+        JobRounds.done(ledger, row),
         last.rounds(),
         last.attempt(),
         last.phase(),

@@ -63,6 +63,7 @@ final class Enrolments {
         Route.look(
             "/v1/enrolments", call -> Answer.of(200, listing()), Role.OPERATOR, Role.AUDITOR),
         Route.action("/v1/sites/NAME/invite", this::invite, Role.OPERATOR),
+        Route.action("/v1/sites/NAME/withdraw", this::withdraw, Role.OPERATOR),
         Route.action("/v1/sites/NAME/revoke", this::revoke, Role.OPERATOR));
   }
 
@@ -137,6 +138,13 @@ final class Enrolments {
             invitation.line(),
             invitation.expiry().toString(),
             HostNames.LOCAL.cover(dialled.host())));
+  }
+
+  private Answer withdraw(Route.Call call) {
+    SiteName site = new SiteName(call.name());
+    register.withdrawInvitation(site);
+    note(call, "withdrew-invitation", "site", site.value());
+    return Answer.of(200, new Site(site.value(), "withdrawn", null));
   }
 
   private Answer revoke(Route.Call call) {

@@ -49,7 +49,7 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
           .map(model ->
               withModel(
                   trees ? List.of(model("xgboost", "The trees, for XGBoost.")) : List.of(),
-                  Trial.of(model, trees)))
+                  Trial.of(model)))
           .orElse(new Outputs(REPORTS, null, "This analysis has no model to download or try."));
     }
     if (spec.model().personal() != null
@@ -69,7 +69,7 @@ record Outputs(List<Offer> downloads, @Nullable Trial trial, @Nullable String no
         new Offer(
             Product.CHECKPOINT,
             "Checkpoint",
-            "The model in Tributary’s own format, to use it on another machine.",
+            "The model in Tributary’s own format. Unzip it for predict or serve.",
             null));
     all.addAll(REPORTS);
     return new Outputs(all, trial, null);

@@ -1,5 +1,10 @@
 package io.tributary.coordinator.workbench;
 
+import java.util.ArrayList;
+import java.util.Optional;
+import io.tributary.common.model.UsualRange;
+import io.tributary.common.model.Feature;
+import io.tributary.common.model.AnalysisRules;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.analysis.FittedModel;
@@ -48,13 +53,28 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
   }
 
   /** The form of trees or a regression. */
-  public static Trial of(FittedModel model, boolean takesMissingValues) {
-    return new Trial(
-        Kind.ROW,
-        model.inputs().stream()
-            .map(input -> Field.cell(input.name(), input.values(), takesMissingValues))
-            .toList(),
-        "");
+  public static Trial of(FittedModel model) {
+    List<Field> cells = new ArrayList<>();
+    for (int i = 0; i < model.inputs().size(); i++) {
+      AnalysisRules.Variable input = model.inputs().get(i);
+      cells.add(
+          Field.cell(
+              input.name(), input.values(), model.takesMissingValues(), hint(model.usualRange(i))));
+    }
+    return new Trial(Kind.ROW, cells, "");
+  }
+
+  private static Field cell(Feature feature) {
+    String gap = feature.gap() == null ? "" : " If empty, it counts as " + feature.gap() + ".";
+    return Field.cell(
+        feature.name(),
+        feature.values(),
+        feature.gap() != null,
+        (hint(UsualRange.of(feature)) + gap).strip());
+  }
+
+  private static String hint(Optional<UsualRange> range) {
+    return range.map(usual -> "Usually " + usual + ".").orElse("");
   }
 
   /** The form of any other model. */
@@ -62,13 +82,7 @@ public record Trial(Kind kind, List<Field> fields, String obstacle) {
     if (config instanceof TableConfig table) {
       return table.image() != null
           ? ofImage()
-          : new Trial(
-              Kind.ROW,
-              table.features().stream()
-                  .map(feature ->
-                      Field.cell(feature.name(), feature.values(), feature.gap() != null))
-                  .toList(),
-              "");
+          : new Trial(Kind.ROW, table.features().stream().map(Trial::cell).toList(), "");
     }
     if (!(config instanceof TextModelConfig model)) {
       return none(

@@ -74,7 +74,7 @@ public final class Workbench implements AutoCloseable {
     routes.add(
         Route.look(
             "/v1/templates",
-            call -> Answer.of(200, Template.all(sites(), call.visitor().studies())),
+            call -> Answer.of(200, Template.all(call.visitor().studies())),
             Role.OPERATOR));
     routes.add(
         Route.look("/v1/catalogue", call -> Answer.of(200, federation.columns()), Role.OPERATOR));
@@ -98,10 +98,9 @@ public final class Workbench implements AutoCloseable {
     return routes;
   }
 
-  /** The number of sites that a form suggests. */
+  /** Counts the sites that are away too, or a job would have no room for them when they return. */
   private int sites() {
-    int connected = federation.connectedSites();
-    int known = connected >= USUAL_SITES ? connected : enrolments.expected();
+    int known = Math.max(federation.connectedSites(), enrolments.expected());
     return known == 0 ? USUAL_SITES : known;
   }
 
@@ -121,14 +120,14 @@ public final class Workbench implements AutoCloseable {
           Draft.ofCopy(
               asked.path("yaml").asText(),
               original,
-              Math.max(sites(), enrolments.expected()),
+              sites(),
               taken));
     }
     return Answer.of(
         200,
         asked.has("yaml")
             ? Draft.ofYaml(asked.path("yaml").asText(), taken)
-            : Draft.ofForm(asked.path("template").asText(), asked.path("values"), taken));
+            : Draft.ofForm(asked.path("template").asText(), asked.path("values"), sites(), taken));
   }
 
   private Answer resolve(Route.Call call) throws IOException {
@@ -142,7 +141,7 @@ public final class Workbench implements AutoCloseable {
     return tasks.start(
         call.visitor(),
         "resolve",
-        new Order.Resolve(draft.yaml(), Math.max(sites(), enrolments.expected()), home.toString()));
+        new Order.Resolve(draft.yaml(), sites(), home.toString()));
   }
 
   private Answer export(Route.Call call, Product product) {

@@ -7,9 +7,8 @@
     - &study {key: study, label: Study, type: text, optional: true, hint: People who are limited to this study will see the job.}
     - &reference {key: reference, label: Reference, type: text, optional: true, hint: Such as an ethics vote.}
     - &purpose {key: purpose, label: Purpose, type: text, optional: true, hint: The sites’ stewards read it first.}
-    - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
+    - &sites {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, every site takes part that accepts the job.'}
     - &dataset {key: dataset, label: Data set, type: text, offers: datasets, optional: true, hint: 'If empty, each site’s default data set.'}
-    - &open-cohort {key: round.cohort, label: Number of sites, type: number, optional: true, hint: Leave it empty to take every site that accepts the job.}
     - key: model.from
       label: Base model
       type: text
@@ -66,7 +65,6 @@
     - *purpose
     - *sites
     - *dataset
-    - *open-cohort
     - key: model.from
       label: Base model
       type: text
@@ -110,7 +108,6 @@
     - *purpose
     - *sites
     - *dataset
-    - *open-cohort
     - key: model.from
       label: Base model
       type: text
@@ -134,9 +131,8 @@
     - *study
     - *reference
     - *purpose
-    - &members {key: analysis.sites, label: Sites, type: list, offers: sites, optional: true, hint: 'If you choose none, all are asked.'}
+    - &members {key: sites, label: Sites, type: list, offers: sites, optional: true, hint: 'An analysis needs all its sites. If you choose none, it waits for every site.'}
     - *dataset
-    - &cohort {key: round.cohort, label: Number of sites, type: number, value: 2, hint: The job waits until so many can take part.}
     - key: analysis.method
       label: Method
       type: choice
@@ -163,7 +159,6 @@
     - *purpose
     - *members
     - *dataset
-    - *cohort
     - key: analysis.method
       label: Method
       type: choice
@@ -202,7 +197,6 @@
     - *purpose
     - *sites
     - *dataset
-    - *cohort
     - key: model.preset
       label: Model
       type: choice
@@ -244,7 +238,6 @@
     - *purpose
     - *members
     - *dataset
-    - *cohort
     - {key: analysis.method, label: Method, type: choice, value: table-one, choices: [{value: table-one, label: Table 1}]}
     - {key: analysis.columns, label: Columns, type: columns, offers: columns, hint: 'For a category, list its levels with commas: no, yes'}
     - {key: analysis.group.name, label: Group column, type: text, offers: columns, optional: true, hint: To compare groups side by side.}

@@ -1,5 +1,6 @@
 package io.tributary.common.analysis.regression;
 
+import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.Cholesky;
 import io.tributary.common.analysis.Distributions;
@@ -133,6 +134,15 @@ final class Estimates {
         termTests(),
         hazards,
         warnings);
+  }
+
+  /** Returns the pooled moments of a covariate that the model takes as it is, or as its logarithm. */
+  Optional<Moments> moments(Variable covariate) {
+    return predictors.stream()
+        .filter(each -> each.factors().size() == 1 && each.column().equals(covariate.name()))
+        .filter(each -> each.level() == null)
+        .findFirst()
+        .map(each -> each.scaling(census));
   }
 
   Predictor predictor(int term) {

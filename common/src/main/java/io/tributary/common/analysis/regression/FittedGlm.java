@@ -1,5 +1,7 @@
 package io.tributary.common.analysis.regression;
 
+import io.tributary.common.model.UsualRange;
+import java.util.Optional;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.model.AnalysisRules;
@@ -17,6 +19,7 @@ final class FittedGlm implements FittedModel {
   private final List<Variable> inputs;
   private final List<List<String>> levels;
   private final List<String> names;
+  private final List<Optional<UsualRange>> ranges;
   private final List<ToDoubleFunction<double[]>> summands = new ArrayList<>();
 
   FittedGlm(AnalysisRules rules, Estimates estimates, List<String> sites) {
@@ -30,6 +33,7 @@ final class FittedGlm implements FittedModel {
     }
     levels = inputs.stream().map(Variable::levels).toList();
     names = inputs.stream().map(Variable::name).toList();
+    ranges = inputs.stream().map(input -> usualRange(input, estimates)).toList();
     for (int i = 0; i < fit.terms().size(); i++) {
       summands.add(summand(estimates.predictor(i), fit.terms().get(i).estimate()));
     }
@@ -39,6 +43,22 @@ final class FittedGlm implements FittedModel {
     if (rules.exposure() != null) {
       summands.add(row -> StrictMath.log(row[names.indexOf(rules.exposure())]));
     }
+  }
+
+  private static Optional<UsualRange> usualRange(Variable input, Estimates estimates) {
+    if (input.knots() != null) {
+      return Optional.of(UsualRange.ofKnots(input.knots()));
+    }
+    return estimates
+        .moments(input)
+        .map(pooled -> UsualRange.around(pooled.mean(), pooled.deviation()))
+        .map(range ->
+            input.log() == null
+                ? range
+                : new UsualRange(
+                    StrictMath.exp(range.low()),
+                    StrictMath.exp(range.high()),
+                    range.basis() + " of its logarithm"));
   }
 
   private ToDoubleFunction<double[]> summand(Predictor predictor, double coefficient) {
@@ -66,6 +86,16 @@ final class FittedGlm implements FittedModel {
   }
 
   @Override
+  public boolean takesMissingValues() {
+    return false;
+  }
+
+  @Override
+  public Optional<UsualRange> usualRange(int input) {
+    return ranges.get(input);
+  }
+
+  @Override
   public double[] predict(double[] row) {
     double eta = DoubleStream.of(row).anyMatch(Double::isNaN) ? Double.NaN : 0;
     for (ToDoubleFunction<double[]> summand : summands) {
@@ -87,6 +117,8 @@ final class FittedGlm implements FittedModel {
         notes.add(name + " is negative");
       } else if (inputs.get(c).log() != null && row[c] <= 0) {
         notes.add(name + " is not above 0, and has no logarithm");
+      } else if (ranges.get(c).isPresent() && ranges.get(c).get().isFarFrom(row[c])) {
+        notes.add(name + " is far outside of its usual range, " + ranges.get(c).get());
       } else if (!levels.get(c).isEmpty() && !Double.isNaN(row[c])) {
         String term = name + "=" + levels.get(c).get((int) row[c]);
         if (aliased.contains(term)) {

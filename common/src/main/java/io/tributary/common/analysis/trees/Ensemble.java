@@ -1,5 +1,8 @@
 package io.tributary.common.analysis.trees;
 
+import io.tributary.common.model.UsualRange;
+import java.util.Optional;
+import java.util.DoubleSummaryStatistics;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.model.AnalysisRules.Variable;
 import java.util.List;
@@ -34,6 +37,23 @@ public final class Ensemble implements FittedModel {
   @Override
   public List<String> classes() {
     return plan.classes;
+  }
+
+  @Override
+  public boolean takesMissingValues() {
+    return true;
+  }
+
+  @Override
+  public Optional<UsualRange> usualRange(int input) {
+    DoubleSummaryStatistics cuts =
+        state.cuts().get(input).stream()
+            .mapToDouble(CutSearch::value)
+            .filter(Double::isFinite)
+            .summaryStatistics();
+    return cuts.getMin() < cuts.getMax()
+        ? Optional.of(new UsualRange(cuts.getMin(), cuts.getMax(), "the outer cut points"))
+        : Optional.empty();
   }
 
   @Override
