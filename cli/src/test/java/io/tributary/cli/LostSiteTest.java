@@ -62,6 +62,8 @@ class LostSiteTest extends ExampleFederation {
     start("north");
     run(0, "job clone patients --name later" + CONFIG);
     await("client jobs --config ~north.yaml", "later");
-    assertThat(run(0, "client jobs --config ~north.yaml")).doesNotContain("patients");
+    assertThat(run(0, "client jobs --config ~north.yaml"))
+        .contains("waits for you: 1 job (later)")
+        .containsPattern("patients +\\w+ undecided\\s+offered: .*\\s+the job is: (stopped|ended)");
   }
 }

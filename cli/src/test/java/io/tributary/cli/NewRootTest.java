@@ -103,7 +103,8 @@ class NewRootTest extends ExampleFederation {
     assertThat(Kinds.with(config("north"), "coordinator", before.coordinator())).isEqualTo(before);
     assertThat(directory.resolve("north/client.yaml")).content().contains("# our budget");
     assertThat(before.readAccount().statement().withRunsUnderWay()).isEqualTo(spent.spent());
-    assertThat(run(0, "client jobs" + NORTH)).doesNotContain("approved");
+    assertThat(config("north").approvals().list()).isEmpty();
+    assertThat(run(0, "client jobs" + NORTH)).contains("this site left that federation");
     change("job.yaml", "rounds: 2000", "rounds: 2");
     approve();
     connect("north");

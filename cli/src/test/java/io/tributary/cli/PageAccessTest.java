@@ -355,7 +355,7 @@ class PageAccessTest extends ExampleFederation {
     CompletableFuture<JobSummary> job =
         coordinator.run(JobSpec.read(directory.resolve("job.yaml")));
     Tab eve = signIn("client page --config ~north.yaml --person eve");
-    for (Iterator<String> events = eve.events(); !events.next().contains("waits<"); ) {
+    for (Iterator<String> events = eve.events(); !events.next().contains("waits for you<td"); ) {
       assertThat(job).isNotDone();
     }
     String digest = eve.ask(200, "GET /v1/approvals").at("/0/digest").asText();
@@ -369,9 +369,13 @@ class PageAccessTest extends ExampleFederation {
         looks.ask(403, route.replace("NAME", digest));
       }
     }
-    eve.ask(409, at + "/approve");
-    eve.ask(400, at + "/refuse", " ");
-    eve.ask(200, at + "/refuse", "no consent");
+    eve.ask(409, at + "/approve", choice("nothing", ""));
+    Tab bob = signIn("client page --config ~north.yaml --person bob");
+    String seen = bob.ask(200, at + "/read").path("seen").asText();
+    eve.ask(400, at + "/refuse", choice(seen, " "));
+    eve.ask(200, at + "/refuse", choice(seen, "no consent"));
+    assertThat(bob.ask(409, at + "/approve", choice(seen, "")).toString())
+        .contains("has changed since you opened this review");
     assertThat(job.get().reason()).contains("its steward refuses: no consent");
 
     // A namesake, and other kinds of jobs.
@@ -387,20 +391,25 @@ class PageAccessTest extends ExampleFederation {
       String review =
           "POST /v1/approvals/" + Sha256.hex(JobSpec.fromYaml(other).toJson()) + "/read";
       JsonNode shown = eve.ask(200, review);
-      assertThat(printed).startsWith("Who asks").contains(shown.path("explanation").textValue());
-      for (String part : List.of("request", "leaves")) {
+      assertThat(printed)
+          .startsWith(shown.at("/findings/summary/0").textValue())
+          .contains(shown.at("/findings/details").textValue());
+      for (String part : List.of("/findings/summary", "/request", "/findings/leaves")) {
         assertThat(printed)
-            .containsSubsequence(shown.required(part).valueStream().map(JsonNode::asText).toList());
+            .containsSubsequence(
+                shown.requiredAt(part).valueStream().map(JsonNode::asText).toList());
       }
     }
-    eve.ask(409, at + "/approve");
-    assertThat(eve.ask(200, at + "/read").path("summary").toString()).contains("cholesterol");
-    eve.ask(422, "POST /v1/approvals/patients/approve");
-    eve.ask(200, at + "/approve");
+    JsonNode anew = eve.ask(200, at + "/read");
+    assertThat(anew.toString()).contains("cholesterol", "refused by steward eve");
+    String approval = choice(anew.path("seen").asText(), "");
+    eve.ask(422, "POST /v1/approvals/patients/approve", approval);
+    eve.ask(200, at + "/approve", approval);
+    eve.ask(409, at + "/approve", approval); // a double click
     run(0, "job resume patients --wait --config ~coordinator.yaml");
     assertThat(run(0, "client jobs --config ~north.yaml"))
-        .containsOnlyOnce("approved")
-        .containsPattern(digest.substring(0, 12) + " approved +steward eve");
+        .containsOnlyOnce("approved by steward eve")
+        .contains(digest.substring(0, 12) + " approved");
     for (String did : List.of("refused", "read-job", "approved")) {
       assertThat(audit("north"))
           .contains("steward eve,did:" + did + ",name:patients,job:" + digest);
@@ -409,5 +418,9 @@ class PageAccessTest extends ExampleFederation {
     run(0, "client page --config ~north.yaml --revoke eve");
     assertThat(run(0, "client page --config ~north.yaml --list")).doesNotContain("eve");
     eve.ask(401, at + "/refuse", "too late");
+  }
+
+  private static String choice(String seen, String reason) {
+    return Json.of(Map.of("seen", seen, "reason", reason));
   }
 }

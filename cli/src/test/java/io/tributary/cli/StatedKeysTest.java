@@ -154,13 +154,13 @@ class StatedKeysTest {
     ObjectNode values =
         ConfigReader.readYamlText(
             typed.getBytes(StandardCharsets.UTF_8), ObjectNode.class, "the form");
-    for (Template each : Template.all(2, null)) {
+    for (Template each : Template.all(null)) {
       each.fields().stream()
           .filter(field ->
               each.id().equals(template) && field.value() != null && !values.has(field.key()))
           .forEach(field -> values.put(field.key(), field.value()));
     }
-    String onPage = Draft.ofForm(template, values, Set.of()).yaml();
+    String onPage = Draft.ofForm(template, values, 2, Set.of()).yaml();
     String inFile = drafted.replaceFirst("from: [^}]*", "from: m");
     assertThat(read(onPage)).isEqualTo(read(inFile));
     assertThat(read(onPage + PRIVATE)).isEqualTo(read(inFile + PRIVATE));

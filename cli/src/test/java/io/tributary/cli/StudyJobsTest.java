@@ -3,6 +3,7 @@ package io.tributary.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.program.Disclosure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -26,8 +27,12 @@ class StudyJobsTest extends ExampleFederation {
   void aReviewSaysWhatLeavesForEachKindOfJobAndEndsWithTheDigests() throws Exception {
     federate("patients");
     assertThat(run(0, EXPLAIN + "job.yaml"))
-        .startsWith("Who asks:    Not known")
+        .startsWith("This site sends model updates without noise")
+        .doesNotContain("entities", "language model", Disclosure.PROGRESS.text())
         .containsSubsequence(
+            "The coordinator can read this site's own numbers",
+            "nothing bounds what it reveals",
+            "Who asks:    Not known",
             "states no purpose",
             "states no reference",
             "default data set",
@@ -49,6 +54,7 @@ class StudyJobsTest extends ExampleFederation {
         "cohort: 3}\nprivacy: {masked: true, protect: record, epsilon: 2, delta: 1.0e-5}");
     assertThat(run(0, EXPLAIN + "job.yaml"))
         .contains("at least 3 sites' updates", "This site adds noise", "the loss with noise")
+        .contains("only totals of at least 3 sites", "It costs epsilon 2.")
         .doesNotContain("own update", "no differential privacy");
   }
 

@@ -27,6 +27,9 @@ final class Browser implements AutoCloseable {
   /** Only turns a hang into a failure: a wait may span thirty rounds on a busy machine. */
   private static final int WAIT_MILLIS = 300_000;
 
+  /** Between the margins. */
+  private static final int A4_PIXELS = 718;
+
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Process driver;
@@ -180,6 +183,20 @@ final class Browser implements AutoCloseable {
         Files.createDirectories(Path.of("target/pictures")).resolve(name + ".png"),
         Base64.getDecoder()
             .decode(devTools("Page.captureScreenshot", Map.of()).path("data").asText()));
+  }
+
+  /** Checks that on paper no table is cut off, and none lies over what follows it. */
+  void printsWhole() throws Exception {
+    devTools("Emulation.setEmulatedMedia", Map.of("media", "print"));
+    devTools(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", A4_PIXELS, "height", 1000, "deviceScaleFactor", 1, "mobile", false));
+    assertThat(
+            value(
+                "[...document.querySelectorAll('.rows')].filter(rows => rows.scrollHeight > rows.clientHeight + 1 || rows.scrollWidth > rows.clientWidth + 1).map(rows => rows.ariaLabel)"))
+        .isEmpty();
+    devTools("Emulation.setEmulatedMedia", Map.of("media", ""));
+    devTools("Emulation.clearDeviceMetricsOverride", Map.of());
   }
 
   JsonNode devTools(String command, Map<String, ?> parameters) throws Exception {

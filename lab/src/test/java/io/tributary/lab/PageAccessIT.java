@@ -148,6 +148,7 @@ class PageAccessIT {
       browser.open(tributary("client page --config north.yaml --person eve"));
       approve(browser);
       assertThat(job.get().isCompleted()).isTrue();
+      browser.tab("Models");
       browser.await(
           "Result of patients[\\s\\S]*accuracy\\s+0\\.\\d+[\\s\\S]*tributary predict --model");
       String pass = browser.value("localStorage.getItem('tributary /')").asText();
@@ -222,14 +223,14 @@ class PageAccessIT {
     browser.picture("steward-phone", "light", 375, 800);
     browser.picture("steward-laptop", "light", 1240, 770);
     keys.at("Review", Keyboard.ENTER);
-    browser.await("Who asks[\\s\\S]*What leaves this site");
+    browser.await("What leaves[\\s\\S]*Who asks");
     browser.picture("review-phone", "dark", 375, 800);
     browser.picture("review-laptop", "light", 1240, 770);
     assertThat(browser.log("browser")).isEmpty();
     keys.at("Refuse", Keyboard.ENTER);
     browser.await("reason is missing");
     keys.at("Approve", Keyboard.ENTER);
-    browser.await("approved\\s+Review\\s+steward eve");
+    browser.await("approved by steward eve");
     assertThat(keys.focused()).isEqualTo("Review");
   }
 }

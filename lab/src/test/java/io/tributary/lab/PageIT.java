@@ -103,7 +103,8 @@ class PageIT {
       browser.await("Audit");
       browser.tab("Audit");
       browser.await(hash);
-      browser.await("its receipt is kept");
+      browser.tab("Jobs");
+      browser.await("patients\\s+paused[^\\n]*\\s[\\s\\S]*model updates without noise, \\d+ times");
       browser.picture("site", "light", 1240, 1400);
       browser.open(PageServer.address(home.coordinatorHome()) + "#job=patients");
       browser.await("paused");
@@ -126,6 +127,10 @@ class PageIT {
       browser.click("[data-view=jobs]");
       browser.click("a[href='#job=patients']");
       browser.await("Round 40 of 40, completed");
+      browser.tab("Rounds");
+      browser.post("/refresh", Map.of());
+      browser.await("\\n40\\s+committed[\\s\\S]*\\n1\\s+committed");
+      browser.printsWhole();
       assertThat(browser.log("browser"))
           .as("only of the times without a coordinator")
           .allMatch(line -> line.contains("net::ERR_"));

@@ -121,7 +121,9 @@ class StudyLeadIT {
                 + (row % 5 < (row < 100 ? 1 : 3) ? 1 : 0));
     browser.await("Try the model");
     browser.await("<b>arm</b>.*new\\s+6\\.0");
-    keys.at("<b>arm</b>", DOWN);
+    keys.at("Predict", ENTER);
+    browser.await("Choose one");
+    keys.at("<b>arm</b>", DOWN + DOWN);
     keys.at("Predict", ENTER);
     browser.await("1\\s+60.0 %");
     assertThat(download("Report", "risk-report.html"))
@@ -129,12 +131,51 @@ class StudyLeadIT {
         .contains("&lt;b&gt;arm", "Odds ratios");
     pictures("regression");
 
+    cloneWithoutLosingADraft();
     surviveWithEditedYaml();
+    inviteAgainAndWithdraw();
     revoke();
     assertThat(audit())
         .contains(
             "north/invite", "submitted", "risk/try", "downloaded", "risk-report", "north/revoke");
     assertThat(browser.log("browser")).isEmpty();
+  }
+
+  private void cloneWithoutLosingADraft() throws Exception {
+    keys.at("Clone", ENTER);
+    browser.await("Ready to start");
+    assertThat(browser.value("document.querySelector('[name=name]').value").asText())
+        .isEqualTo("risk-2");
+    keys.at("Outcome column", "mistyped");
+    keys.at("Start the job", ENTER);
+    browser.await("cannot be started");
+    browser.post("/back", Map.of());
+    browser.await("Odds ratios");
+    keys.at("Clone", ENTER);
+    browser.await("Replace your draft");
+    keys.at("Cancel", ENTER);
+    browser.await("outcome|Outcome");
+    assertThat(browser.value("document.querySelector('#yaml').value").asText())
+        .contains("mistyped");
+    assertThat(new AdminClient(directory.resolve("home")).jobs()).hasSize(1);
+    browser.value("sessionStorage.clear()");
+    browser.post("/refresh", Map.of());
+    browser.await("To fill in");
+  }
+
+  private void inviteAgainAndWithdraw() throws Exception {
+    keys.at("Tributary", "");
+    keys.at("Sites", ENTER);
+    browser.await("north\\s+connected");
+    keys.at("Site name", "north" + ENTER);
+    browser.await("Invite north again");
+    keys.at("Invite again", ENTER);
+    browser.await("north\\s+invited");
+    keys.at("Withdraw the invitation of north", ENTER);
+    browser.await("goes on working");
+    keys.at("Withdraw the invitation", ENTER);
+    browser.await("north\\s+connected[\\s\\S]*no longer invited");
+    assertThat(new SiteRegister(directory.resolve("pki"), Clock.systemUTC()).invites()).isFalse();
   }
 
   private void surviveWithEditedYaml() throws Exception {
@@ -157,9 +198,6 @@ class StudyLeadIT {
   }
 
   private void revoke() throws Exception {
-    keys.at("Tributary", "");
-    keys.at("Sites", ENTER);
-    browser.await("north\\s+connected");
     keys.at("Revoke north", ENTER);
     browser.await("Revoke north\\?");
     assertThat(keys.focused()).isEqualTo("Cancel");
@@ -221,6 +259,8 @@ class StudyLeadIT {
     keys.at("Predict", ENTER);
     browser.await("Prediction: urgent");
     pictures("tried");
+    keys.at("Text", "a");
+    assertThat(browser.value("document.body.innerText").asText()).doesNotContain("Prediction");
     assertThat(audit()).contains("triage/try").doesNotContain("zzzz");
     assertThat(browser.log("browser")).isEmpty();
   }
@@ -252,6 +292,31 @@ class StudyLeadIT {
     browser.type("#trial-image", pictures + "/job.yaml");
     keys.at("Predict", ENTER);
     browser.await("cannot be read as an image");
+    assertThat(browser.log("browser")).isEmpty();
+  }
+
+  @Test
+  void aChatModelIsFineTunedAndTalkedTo() throws Exception {
+    String commit = "c".repeat(40);
+    Path cached = directory.resolve("hub/models--tiny--chat");
+    Files.writeString(Files.createDirectories(cached.resolve("refs")).resolve("main"), commit);
+    Path model = Files.createDirectories(cached.resolve("snapshots")).resolve(commit);
+    writeModel(model);
+    Files.writeString(
+        model.resolve("chat_template.jinja"),
+        "{% for m in messages %}{{ m.role[0] }}:{{ m.content }};{% endfor %}{{ 'a:' if add_generation_prompt }}");
+    join(invite("north"), "prompt,answer", row -> "hi " + row + ",ho");
+    newJob(2, "talk");
+    keys.at("Base model", "tiny/chat");
+    keys.at("Rounds", "2");
+    keys.at("Start the job", ENTER);
+    browser.await("Try the model");
+    for (String message : List.of("hi 1", "hi 2")) {
+      keys.at("Message", message + ENTER);
+      browser.await(message + "[\\s\\S]*\\bSend\\b");
+    }
+    assertThat(browser.value("document.querySelectorAll('.turn').length").asInt()).isEqualTo(4);
+    pictures("chat");
     assertThat(browser.log("browser")).isEmpty();
   }
 

@@ -2,8 +2,6 @@ package io.tributary.cli.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tributary.client.history.JobHistory;
-import io.tributary.client.history.JobRecord;
 import io.tributary.cli.Noun;
 import io.tributary.cli.Verb;
 import io.tributary.cli.job.NextSteps;
@@ -31,6 +29,8 @@ import io.tributary.client.explain.DataReport;
 import io.tributary.client.explain.ReviewOpening;
 import io.tributary.client.explain.TableReport;
 import io.tributary.client.explain.UpdateExplanation;
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
 import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.scoring.FinishedJob;
 import io.tributary.client.train.TaskRefusedException;
@@ -52,7 +52,6 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -246,8 +245,7 @@ final class ClientCommand extends Noun {
               out.printf(
                   "The job itself:%n%s%n", OneLine.ofEach(JobYaml.forReading(spec)).indent(2));
             }
-            out.println(explanation.text());
-            out.print(ReviewOpening.textOfAnyJob());
+            out.print(explanation.text());
             if (approvals != null) {
               out.printf(
                   "%nTo decide:%n  tributary client approve %s --config %s%n  tributary client refuse %1$s --config %2$s --reason TEXT%n",
@@ -270,8 +268,7 @@ final class ClientCommand extends Noun {
                 "This site only validates. When the training is over, it is offered the job %s.%n%n",
                 planned.name());
             out.println(ReviewOpening.text(planned, null, explanation, null));
-            out.println(explanation.text());
-            out.print(ReviewOpening.textOfAnyJob());
+            out.print(explanation.text());
           });
       return explanation.refusal() == null ? 0 : UserErrorException.Kind.REFUSED.exitCode();
     }

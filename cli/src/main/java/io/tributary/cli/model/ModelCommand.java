@@ -1,11 +1,10 @@
 package io.tributary.cli.model;
 
-import io.tributary.client.storage.OwnScores;
-import java.io.IOException;
 import io.tributary.cli.Noun;
 import io.tributary.cli.Output;
 import io.tributary.cli.Verb;
 import io.tributary.cli.options.NewOutput;
+import io.tributary.client.storage.OwnScores;
 import io.tributary.common.analysis.methods.AnalysisState;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
@@ -20,6 +19,7 @@ import io.tributary.common.model.TuningRules;
 import io.tributary.common.store.Json;
 import io.tributary.common.usage.Require;
 import io.tributary.training.jobs.MergedBase;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -104,8 +104,8 @@ final class ModelCommand extends Noun {
               known.print(out);
               out.println();
             });
-            own.ifPresent(
-                scores -> out.println("on this site's validation data: " + OneLine.of(scores.brief())));
+            own.ifPresent(scores ->
+                out.println("on this site's validation data: " + OneLine.of(scores.brief())));
             history.lines().forEach(out::println);
             history
                 .jobs()

@@ -80,10 +80,7 @@ public final class ModelServer implements AutoCloseable {
     this.access = access;
     this.name = AskedModel.isHuggingFace(path) ? path.toString() : asked.description().run();
     this.form =
-        asked
-            .fitted()
-            .map(Trial::of)
-            .orElseGet(() -> Trial.of(asked.description().config(), true));
+        asked.fitted().map(Trial::of).orElseGet(() -> Trial.of(asked.description().config(), true));
     boolean images = form.kind() == Trial.Kind.IMAGE;
     this.maxRequests = images ? MAX_IMAGE_REQUESTS : MAX_REQUESTS;
     this.maxBodyBytes = images ? MAX_IMAGE_BODY_BYTES : Exchange.MAX_BODY_BYTES;

@@ -1,6 +1,5 @@
 package io.tributary.client.consent;
 
-import java.util.Arrays;
 import io.tributary.client.consent.Approvals.Entry;
 import io.tributary.client.home.RepeatQuestions;
 import io.tributary.client.home.SiteHome;
@@ -19,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.tributary.client.consent;
 
-import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.client.config.QuietHours;
 import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.SitePolicy;
@@ -20,6 +19,7 @@ import io.tributary.common.wire.ClientMessages;
 import io.tributary.common.wire.Digest;
 import io.tributary.common.wire.ProtocolException;
 import io.tributary.common.wire.TaskId;
+import io.tributary.common.wire.v1.CheckAnswer;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.JobNews;
 import io.tributary.common.wire.v1.LogEntries;
@@ -212,7 +212,11 @@ public final class SiteConsent {
       audit.event(
           state.toString(),
           TaskId.jobNameOf(run),
-          "Job " + TaskId.jobNameOf(run) + ": " + state + (reason.isEmpty() ? "" : " (" + reason + ")"));
+          "Job "
+              + TaskId.jobNameOf(run)
+              + ": "
+              + state
+              + (reason.isEmpty() ? "" : " (" + reason + ")"));
     }
   }
 
@@ -253,7 +257,8 @@ public final class SiteConsent {
       questions.withdraw(digest, RepeatQuestions.Kind.LOST_SITE);
     } else {
       String sentence = RepeatQuestions.aboutSites(List.of(run.lostSite));
-      run.goesOn = questions.ask(digest, TaskId.jobNameOf(run.id), RepeatQuestions.Kind.LOST_SITE, sentence);
+      run.goesOn =
+          questions.ask(digest, TaskId.jobNameOf(run.id), RepeatQuestions.Kind.LOST_SITE, sentence);
     }
   }
 
@@ -316,7 +321,9 @@ public final class SiteConsent {
       LOG.warn("run={} is declined: {}", run.id, reason);
       if (first) {
         audit.event(
-            "declined", TaskId.jobNameOf(run.id), "Job " + TaskId.jobNameOf(run.id) + " is declined: " + reason);
+            "declined",
+            TaskId.jobNameOf(run.id),
+            "Job " + TaskId.jobNameOf(run.id) + " is declined: " + reason);
       }
     } else if (finding.kind() == Kind.FITS && run.finding().declines()) {
       LOG.info("run={} can run at this site now", run.id);

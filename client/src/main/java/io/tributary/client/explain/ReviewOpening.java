@@ -1,6 +1,5 @@
 package io.tributary.client.explain;
 
-import java.util.stream.Stream;
 import io.tributary.client.config.MetricNames;
 import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.terms.PrivateTerms;
@@ -41,7 +40,7 @@ public final class ReviewOpening {
           Disclosure.REQUIREMENT);
 
   private static final String AFTER_A_WITHDRAWAL =
-      "If a person withdraws and a job without noise runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
+      "If a person withdraws and such a job runs again, the difference of the two can show that person's records. So the second job waits for an approval, unless this site requires nothing. Other persons who come or go do not reliably hide that person: only noise does.";
 
   private ReviewOpening() {}
 
@@ -126,6 +125,9 @@ public final class ReviewOpening {
               : "A trainer installed at this site computes these numbers. Tributary sends no records, but cannot tell what that trainer puts into the numbers, or what else it does.");
     }
     Disclosure.ofData(job).forEach(each -> sentences.add(each.text()));
+    if (!job.protectsRecords()) {
+      sentences.add(AFTER_A_WITHDRAWAL);
+    }
     return sentences;
   }
 
@@ -137,10 +139,9 @@ public final class ReviewOpening {
         .toList();
   }
 
-  /** What holds whatever the job is. */
+  /** What a site tells whatever the job is. Its page says that once, and no review repeats it. */
   public static List<String> ofAnyJob() {
-    return Stream.concat(OF_ANY_JOB.stream().map(Disclosure::text), Stream.of(AFTER_A_WITHDRAWAL))
-        .toList();
+    return OF_ANY_JOB.stream().map(Disclosure::text).toList();
   }
 
   private static boolean concerns(JobSpec job, Disclosure disclosure) {
@@ -246,7 +247,10 @@ public final class ReviewOpening {
    * @param spent what the job has cost so far, if anything
    */
   public static String text(
-      JobSpec job, @Nullable String submittedBy, UpdateExplanation leaving, @Nullable Double spent) {
+      JobSpec job,
+      @Nullable String submittedBy,
+      UpdateExplanation leaving,
+      @Nullable Double spent) {
     StringBuilder out = new StringBuilder();
     ReviewSummary.of(job, leaving, spent).forEach(sentence -> out.append(sentence).append('\n'));
     out.append('\n');
@@ -261,11 +265,6 @@ public final class ReviewOpening {
       out.append("  WARNING: ").append(OneLine.ofEach(leaving.warning())).append('\n');
     }
     return out + "\nWhile the job is planned:\n" + indented(whilePlanned(job));
-  }
-
-  /** Returns {@link #ofAnyJob} for a terminal. */
-  public static String textOfAnyJob() {
-    return "Whatever the job is:\n" + indented(ofAnyJob());
   }
 
   private static String indented(List<String> sentences) {

@@ -1,6 +1,5 @@
 package io.tributary.client.explain;
 
-import io.tributary.common.job.Objective;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -32,6 +31,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.job.Objective;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.Statistics;
 import io.tributary.common.job.ValidationJob;

@@ -1,6 +1,5 @@
 package io.tributary.client.history;
 
-import java.util.TreeMap;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.audit.Audit;
@@ -9,11 +8,11 @@ import io.tributary.common.wire.TaskId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Sorts the lines of a site's audit by their jobs. It reads each line once. */

@@ -57,7 +57,7 @@ final class FinishedSections {
                   "These are the newest %d of %d. All lie in %s, and `tributary model show --model DIRECTORY` describes each."
                       .formatted(DESCRIBED, models.size(), home.finished()))));
     }
-    return sections;
+    return List.copyOf(sections);
   }
 
   /** A damaged model must not cost the steward her page. */

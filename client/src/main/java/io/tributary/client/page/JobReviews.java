@@ -1,44 +1,35 @@
 package io.tributary.client.page;
 
 import io.tributary.client.config.SiteDatasets;
-import io.tributary.client.explain.ReviewSummary;
-import io.tributary.client.history.JobHistory;
-import io.tributary.client.history.JobRecord;
-import io.tributary.client.privacy.SpendAccount;
-import io.tributary.common.config.ConfigReader;
-import io.tributary.common.store.Sha256;
-import java.util.Arrays;
-import java.util.function.Supplier;
 import io.tributary.client.consent.ApprovalFiles;
 import io.tributary.client.consent.Approvals;
 import io.tributary.client.consent.JobDifferences;
 import io.tributary.client.consent.LabelFiles;
-import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.explain.ReviewOpening;
+import io.tributary.client.explain.ReviewSummary;
 import io.tributary.client.explain.UpdateExplanation;
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
+import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.train.TaskRefusedException;
 import io.tributary.common.access.Role;
+import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.JobYaml;
 import io.tributary.common.page.PageServer.Answer;
 import io.tributary.common.page.Route;
-import io.tributary.common.page.Sheet;
-import io.tributary.common.page.Sheet.Cell;
-import io.tributary.common.page.Sheet.Look;
-import io.tributary.common.program.JobNoise;
-import io.tributary.common.program.Trait;
+import io.tributary.common.store.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 
 /**
  * {@code client explain}, {@code approve} and {@code refuse} on a site's page. A job is named by

@@ -3,59 +3,47 @@ package io.tributary.client.page;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
-import io.tributary.client.consent.Approvals;
-import io.tributary.client.history.JobHistory;
-import io.tributary.client.history.JobRecord;
-import io.tributary.client.history.SiteStanding;
 import io.tributary.client.AgentOptions;
 import io.tributary.client.SiteConfig;
 import io.tributary.client.agent.ClientCore;
 import io.tributary.client.config.DatasetNames;
-import io.tributary.client.config.MetricNames;
 import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.consent.ApprovalFiles;
+import io.tributary.client.consent.Approvals;
 import io.tributary.client.consent.LabelFiles;
-import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.data.DataSource;
 import io.tributary.client.explain.ReviewOpening;
 import io.tributary.client.explain.UpdateExplanation;
+import io.tributary.client.history.JobHistory;
+import io.tributary.client.history.JobRecord;
+import io.tributary.client.history.SiteStanding;
 import io.tributary.client.home.SiteHome;
 import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.storage.ClientStorage;
 import io.tributary.client.storage.HomeStorage;
 import io.tributary.client.task.ClientStatus;
 import io.tributary.client.task.ClientTasks;
-import io.tributary.client.terms.PrivateTerms;
-import io.tributary.client.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.common.access.Role;
 import io.tributary.common.audit.Audit;
-import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.page.Metrics;
 import io.tributary.common.page.PageServer;
 import io.tributary.common.page.Route;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
-import io.tributary.common.program.JobNoise;
-import io.tributary.common.program.RoundProgram;
-import io.tributary.common.program.Trait;
 import io.tributary.common.receipts.LogChain;
-import io.tributary.common.receipts.Receipt;
 import io.tributary.common.tls.SiteName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** What a site's steward sees. All but its first line comes from the site's files. */
 public final class SitePage implements PageServer.Subject {
@@ -156,7 +144,8 @@ public final class SitePage implements PageServer.Subject {
                     "certificate until",
                     certificateEnd.get())),
             datasetTable(account),
-            new Sheet.Prose("Whatever the job is", Look.PLAIN, ReviewOpening.ofAnyJob()),
+            new Sheet.Prose(
+                "What this site tells whatever the job is", Look.PLAIN, ReviewOpening.ofAnyJob()),
             new Sheet.Tab("Audit"),
             PageServer.soon(agent.look((tasks, storage) -> logTable((HomeStorage) storage))),
             spendingTable(account)));
@@ -191,7 +180,8 @@ public final class SitePage implements PageServer.Subject {
                     ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
                     : chain
                         .last()
-                        .map(entry -> Cell.of("verified up to entry " + entry.sequence(), Look.GOOD))
+                        .map(
+                            entry -> Cell.of("verified up to entry " + entry.sequence(), Look.GOOD))
                         .orElse(null),
                 chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
       }

@@ -1,12 +1,12 @@
 package io.tributary.client.privacy;
 
-import java.util.Set;
 import io.tributary.client.data.DataProblem;
 import io.tributary.client.terms.PrivateTerms;
 import io.tributary.client.terms.RecentKeys;
 import io.tributary.common.config.OneLine;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -4,7 +4,6 @@ import static io.tributary.common.config.UserErrorException.failed;
 import static io.tributary.common.config.UserErrorException.refused;
 import static io.tributary.common.config.UserErrorException.usage;
 
-import java.util.Objects;
 import io.tributary.client.config.Budgets;
 import io.tributary.client.config.DatasetNames;
 import io.tributary.client.config.SiteBudget;
@@ -42,6 +41,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -379,15 +379,15 @@ public final class SpendAccount {
   private SpendForecast forecast(PrivateTerms terms, Plan plan) {
     String dataset = plan.datasetName();
     return new SpendForecast(
-            budgets.covering(terms.job()),
-            statement(dataset),
-            order -> promised(dataset, null, order),
-            order ->
-                chargedTo(dataset).values().stream()
-                    .mapToDouble(run -> run.spentWithoutTrust(order))
-                    .sum(),
-            cost -> fits(plan, null, cost),
-            file != null);
+        budgets.covering(terms.job()),
+        statement(dataset),
+        order -> promised(dataset, null, order),
+        order ->
+            chargedTo(dataset).values().stream()
+                .mapToDouble(run -> run.spentWithoutTrust(order))
+                .sum(),
+        cost -> fits(plan, null, cost),
+        file != null);
   }
 
   private Plan plan(PrivateTerms terms, String jobDigest) {

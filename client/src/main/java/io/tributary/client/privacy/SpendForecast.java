@@ -1,6 +1,5 @@
 package io.tributary.client.privacy;
 
-import io.tributary.common.page.Sheet;
 import io.tributary.client.config.SiteBudget;
 import io.tributary.client.home.SpendFile.Plan;
 import io.tributary.client.privacy.SpendAccount.Statement;
@@ -9,6 +8,7 @@ import io.tributary.common.config.Kinds;
 import io.tributary.common.job.DraftedSettings;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.privacy.Accountant;
 import io.tributary.common.program.Exchanges;
 import io.tributary.common.program.PrivateOutlook;

@@ -1,18 +1,12 @@
 package io.tributary.client.storage;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Objects;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.StandardOpenOption;
-import io.tributary.common.config.Kinds;
-import io.tributary.common.config.OneLine;
-import io.tributary.common.config.UserErrorException;
-import io.tributary.common.page.Sheet;
 import io.tributary.client.train.LocalEvaluation;
 import io.tributary.common.config.BoundedFile;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
+import io.tributary.common.config.OneLine;
+import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Objective;
 import io.tributary.common.job.Scores;
@@ -20,19 +14,24 @@ import io.tributary.common.measures.Measure;
 import io.tributary.common.measures.Measured;
 import io.tributary.common.measures.ScoreWords;
 import io.tributary.common.measures.Scored;
+import io.tributary.common.page.Sheet;
 import io.tributary.common.scores.RightAnswers;
 import io.tributary.common.store.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * How the latest checkpoints did on this site's validation data. Any of them may become the
@@ -48,7 +47,6 @@ public final class OwnScores {
 
   /** Format 1 has only the loss and the summary. */
   private static final int FORMAT = 2;
-
 
   /**
    * One checkpoint's.
@@ -113,10 +111,7 @@ public final class OwnScores {
             .distinct()
             .filter(measure -> measure.isScore() || measure == Measure.LOSS)
             .flatMap(measure ->
-                now
-                    .get(measure)
-                    .map(value -> new Score(measure.head(job), value, null))
-                    .stream())
+                now.get(measure).map(value -> new Score(measure.head(job), value, null)).stream())
             .toList();
     Line line = new Line(round, digest, new Entry(FORMAT, loss, examples, summary(job, now), all));
     try {

@@ -18,7 +18,6 @@ import io.tributary.client.storage.ClientStorage;
 import io.tributary.client.task.ClientStatus.Doing;
 import io.tributary.client.task.ClientTask.State;
 import io.tributary.client.terms.TaskOrder;
-import io.tributary.client.terms.UpdateTerms;
 import io.tributary.client.train.LocalTrainer;
 import io.tributary.client.train.Outlook;
 import io.tributary.client.train.TaskCancelledException;
@@ -50,8 +49,6 @@ import io.tributary.common.wire.v1.TaskOutcome;
 import io.tributary.common.wire.v1.UploadStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -188,7 +185,10 @@ public final class ClientTasks {
       total = task.total;
       if (trains
           && total > 0
-          && offers.lastTerms().filter(terms -> terms.job().method() == Method.JOINT_STEPS).isPresent()) {
+          && offers
+              .lastTerms()
+              .filter(terms -> terms.job().method() == Method.JOINT_STEPS)
+              .isPresent()) {
         // A status counts steps, and a joint step reports records.
         done /= total;
         total = 1;

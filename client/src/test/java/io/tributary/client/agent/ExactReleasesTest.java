@@ -129,7 +129,7 @@ final class ExactReleasesTest extends AskedSite {
   }
 
   private String review(JobSpec job) {
-    return ReviewOpening.text(job, null, UpdateExplanation.of(config, job));
+    return ReviewOpening.text(job, null, UpdateExplanation.of(config, job), null);
   }
 
   @ParameterizedTest

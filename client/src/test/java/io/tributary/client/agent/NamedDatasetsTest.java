@@ -213,16 +213,17 @@ final class NamedDatasetsTest extends AskedSite {
 
   @Test
   @Tag("slow")
-  void thePageShowsTheMostThatAnyDatasetHasSpent() throws Exception {
+  void thePageShowsWhatEachBudgetHasLeft() throws Exception {
     start(
         "data: small.csv\ndatasets: {own: {path: large.csv, privacy: {epsilon: 9, delta: 1.0e-5}}}");
     train(privateJob("a", "dataset: own"), 1);
     double spent = config.readAccount().statement("own").spent();
     assertThat(spent).isGreaterThan(1);
     assertThat(agent.page(config).sheet(null).toString())
-        .contains(
-            "epsilon " + Sheet.number(spent) + " (delta 1e-05), the most of any data set",
-            "for datasets.own");
+        .containsPattern(
+            "may still be spent, for datasets.own=[^=]*=Epsilon [^=]*budget of 9, at delta 1e-05. Spent so far: "
+                + Sheet.number(spent))
+        .containsPattern("may still be spent, for data=");
   }
 
   @Test

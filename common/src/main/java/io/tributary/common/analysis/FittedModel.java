@@ -1,9 +1,9 @@
 package io.tributary.common.analysis;
 
-import io.tributary.common.model.UsualRange;
-import java.util.Optional;
 import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.UsualRange;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The result of an analysis that can predict for new rows. A row has a value for each input, as in

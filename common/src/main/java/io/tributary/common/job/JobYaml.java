@@ -1,8 +1,8 @@
 package io.tributary.common.job;
 
-import java.math.MathContext;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.config.ConfigReader;
+import java.math.MathContext;
 import java.util.List;
 
 /** Writes a job for people to read. */

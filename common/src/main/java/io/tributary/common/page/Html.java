@@ -96,7 +96,8 @@ final class Html {
       for (int i = 0; i < row.size(); i++) {
         Cell cell = Cell.of(row.get(i));
         String label = cards && i > 0 ? " data-head='" + escaped(heads.get(i)) + "'" : "";
-        boolean sentence = cell.text().length() > MAX_FIGURE_CHARACTERS && cell.look() != Look.REVIEW;
+        boolean sentence =
+            cell.text().length() > MAX_FIGURE_CHARACTERS && cell.look() != Look.REVIEW;
         cell(cell, "td" + label + (sentence ? " data-text" : ""), out);
       }
     }

@@ -10,7 +10,7 @@ import {el, marked, table} from './dom.js';
 
 /** Empty if the job runs as it was written. @param {Plan} plan */
 export function verdict(plan) {
-  if (plan.outcome === 'refuse') return `With these sites, the job cannot reach its quorum of ${plan.quorum}, so it is not started.`;
+  if (plan.outcome === 'refuse') return `With these sites, the job cannot reach its quorum of ${plan.quorum}, so it cannot be started.`;
   if (plan.outcome === 'wait') return 'The job has to wait for sites that are away or have not decided.';
   if (plan.costs.length > 0) return 'With these sites, the job gives a weaker model.';
   const unable = declining(plan).length;

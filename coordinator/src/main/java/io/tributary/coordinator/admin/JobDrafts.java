@@ -1,7 +1,5 @@
 package io.tributary.coordinator.admin;
 
-import io.tributary.coordinator.form.FilledForm;
-import java.math.MathContext;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.tributary.common.config.ConfigReader;
 import io.tributary.common.job.JobClasses;
@@ -9,11 +7,13 @@ import io.tributary.common.program.Trait;
 import io.tributary.common.stated.EditedJobs;
 import io.tributary.common.stated.MoreClasses;
 import io.tributary.common.stated.StatedJob;
+import io.tributary.coordinator.form.FilledForm;
 import io.tributary.coordinator.ledger.JobRow;
 import io.tributary.coordinator.results.JobView;
 import io.tributary.coordinator.store.StoredPlans;
 import io.tributary.coordinator.store.StoredRemarks;
 import io.tributary.coordinator.views.JobHistories;
+import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,7 +104,8 @@ final class JobDrafts {
             + "name: "
             + name
             + "\n"
-            + ConfigReader.toYaml(draft.keys(), MathContext.UNLIMITED).replaceAll("(?m)^(name: .*|---)\n", ""),
+            + ConfigReader.toYaml(draft.keys(), MathContext.UNLIMITED)
+                .replaceAll("(?m)^(name: .*|---)\n", ""),
         draft.pretrained() == null
             ? null
             : (weights == null ? draft : draft.continuing(stated, job.spec())).toJson(),

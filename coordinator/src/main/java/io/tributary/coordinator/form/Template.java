@@ -1,7 +1,6 @@
 package io.tributary.coordinator.form;
 
 import io.tributary.common.config.ConfigReader;
-import io.tributary.common.config.Kinds;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import java.io.IOException;

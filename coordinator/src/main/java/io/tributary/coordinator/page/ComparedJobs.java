@@ -1,7 +1,5 @@
 package io.tributary.coordinator.page;
 
-import java.util.Optional;
-import io.tributary.common.job.JobYaml;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tributary.common.analysis.result.BoostedTrees;
@@ -9,6 +7,7 @@ import io.tributary.common.config.ConfigReader;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.JobYaml;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.measures.Measure;
 import io.tributary.common.page.LargeChart;
@@ -31,6 +30,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -4,12 +4,10 @@ import static io.tributary.common.config.UserErrorException.usage;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
-import java.util.function.Function;
 import io.tributary.common.analysis.report.ScoreSections;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.history.Verdict;
 import io.tributary.common.job.JobSpec;
-import io.tributary.common.job.JobYaml;
 import io.tributary.common.job.PrivacyRules;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.measures.Measure;
@@ -42,6 +40,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -94,8 +93,7 @@ final class JobFigures {
 
   Section yaml(Function<JobSpec, String> writer) {
     return new Sheet.Text(
-        job.method().isAnalysis() ? "The job" : "The job, with all defaults",
-        writer.apply(job));
+        job.method().isAnalysis() ? "The job" : "The job, with all defaults", writer.apply(job));
   }
 
   Cell state(ShownState state, int round, String reason) {
@@ -180,8 +178,8 @@ final class JobFigures {
                 .map(round ->
                     (round.isInitial() ? "the model before training" : "round " + round.number())
                         + (result.rounds().stream()
-                                .anyMatch(later ->
-                                    later.isEvaluated() && later.number() > round.number())
+                                .anyMatch(
+                                    later -> later.isEvaluated() && later.number() > round.number())
                             ? ", whose model the job keeps"
                             : "")
                         + (job.protectsRecords() ? ", with noise" : ""))

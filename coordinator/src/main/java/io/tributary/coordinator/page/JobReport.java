@@ -3,9 +3,9 @@ package io.tributary.coordinator.page;
 import static io.tributary.common.page.Sheet.facts;
 import static io.tributary.common.page.Sheet.row;
 
-import io.tributary.common.job.JobYaml;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.job.JobYaml;
 import io.tributary.common.job.ShownState;
 import io.tributary.common.measures.Measure;
 import io.tributary.common.measures.ScoreWords;
@@ -188,7 +188,12 @@ public final class JobReport {
     sections.add(ResultTab.SETTINGS);
     sections.addAll(ModelFacts.of(new JobHistories(ledger, home), row));
     sections.addAll(
-        List.of(figures.settings(history), figures.yaml(JobYaml::forReading), ResultTab.AUDIT, log, origin));
+        List.of(
+            figures.settings(history),
+            figures.yaml(JobYaml::forReading),
+            ResultTab.AUDIT,
+            log,
+            origin));
     return sections;
   }
 

@@ -1,26 +1,26 @@
 package io.tributary.coordinator.workbench;
 
-import java.util.ArrayList;
-import java.util.Optional;
-import io.tributary.common.model.UsualRange;
-import io.tributary.common.model.Feature;
-import io.tributary.common.model.AnalysisRules;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.config.Checks;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.Objective;
+import io.tributary.common.model.AnalysisRules;
+import io.tributary.common.model.Feature;
 import io.tributary.common.model.KebabCase;
 import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
+import io.tributary.common.model.UsualRange;
 import io.tributary.common.model.VisionRules;
 import io.tributary.coordinator.form.Field;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The form with which a model is tried, or why there is none. */
 public record Trial(Kind kind, List<Field> fields, String obstacle) {

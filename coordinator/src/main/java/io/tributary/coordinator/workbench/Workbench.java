@@ -115,13 +115,7 @@ public final class Workbench implements AutoCloseable {
     Set<String> taken = federation.jobNames();
     if (asked.hasNonNull("stated")) {
       StatedJob original = StatedJob.fromJson(asked.get("stated").asText(), "the request");
-      return Answer.of(
-          200,
-          Draft.ofCopy(
-              asked.path("yaml").asText(),
-              original,
-              sites(),
-              taken));
+      return Answer.of(200, Draft.ofCopy(asked.path("yaml").asText(), original, sites(), taken));
     }
     return Answer.of(
         200,
@@ -139,9 +133,7 @@ public final class Workbench implements AutoCloseable {
     }
     audit.require(call.visitor().who(), "fetches", "model", draft.fetches());
     return tasks.start(
-        call.visitor(),
-        "resolve",
-        new Order.Resolve(draft.yaml(), sites(), home.toString()));
+        call.visitor(), "resolve", new Order.Resolve(draft.yaml(), sites(), home.toString()));
   }
 
   private Answer export(Route.Call call, Product product) {

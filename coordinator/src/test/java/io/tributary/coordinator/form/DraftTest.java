@@ -2,9 +2,14 @@ package io.tributary.coordinator.form;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.YamlTree;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.store.Json;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,13 +71,13 @@ class DraftTest {
     values.putAll(TABLE);
     values.putAll(Map.of("analysis.outcome.values", "0, 1", "analysis.event.values", "0, 1"));
     values.putAll(changes);
-    return Draft.ofForm(template, Json.MAPPER.valueToTree(values), Set.of("earlier"));
+    return Draft.ofForm(template, Json.MAPPER.valueToTree(values), 2, Set.of("earlier"));
   }
 
   @Test
   @org.junit.jupiter.api.Tag("slow")
   void everyChoiceOfEveryTemplateMakesAJob() {
-    for (Template template : Template.all(2)) {
+    for (Template template : Template.all(null)) {
       for (Field field : template.fields()) {
         for (Field.Choice choice : field.choices()) {
           Draft draft = draft(template.id(), Map.of(field.key(), choice.value()));
@@ -81,6 +86,39 @@ class DraftTest {
         }
       }
     }
+  }
+
+  @Test
+  void theJobOfEveryFormOpensAsThatFormAgain() {
+    for (Template template : Template.all(null)) {
+      Draft first =
+          draft(
+              template.id(),
+              Map.of(
+                  "sites", "a, b", "data.classes", "\"x, y\", 007", "local.learning-rate", "5e-4"));
+      FilledForm again = FilledForm.of(keys(first.yaml())).orElseThrow();
+      assertThat(Draft.ofForm(again.template(), again.values(), 2, Set.of()).yaml())
+          .isEqualTo(first.yaml());
+      assertThat(FilledForm.of(keys(first.yaml() + "seed: 7\n")))
+          .as("no form has that key")
+          .isEmpty();
+    }
+  }
+
+  /** As they are stored. */
+  private static ObjectNode keys(String yaml) {
+    JsonNode read = YamlTree.read(yaml.getBytes(StandardCharsets.UTF_8), "the job", JobSpec.class);
+    return ConfigReader.readJson(
+        read.toString().getBytes(StandardCharsets.UTF_8), ObjectNode.class, "the job");
+  }
+
+  @Test
+  void anAnalysisWaitsForItsChosenSitesOrElseForAll() {
+    assertThat(JobSpec.fromYaml(draft("regression", Map.of()).yaml()).round().cohort())
+        .isEqualTo(2);
+    assertThat(JobSpec.fromYaml(draft("regression", Map.of("sites", "a")).yaml()).round().cohort())
+        .isEqualTo(1);
+    assertThat(draft("predictor", Map.of()).yaml()).doesNotContain("cohort");
   }
 
   @Test
@@ -104,7 +142,6 @@ classifier | name                    | My Study      | “Job name”
 classifier | name                    | earlier       | earlier job
 classifier | rounds                  | 1.5           | whole number
 classifier | rounds                  | -1            | “Rounds”
-classifier | round.cohort            | 0             | “Number of sites”
 classifier | data.classes            | one           | “Classes”
 classifier | data.classes            | a, a          | twice
 classifier | local.learning-rate     | 0,01          | must be a number
@@ -232,7 +269,7 @@ survival   | analysis.time           | ''            | missing
 
   @Test
   void keysThatOlderSitesRejectAreWrittenOnlyIfFilledIn() {
-    for (Template template : Template.all(2)) {
+    for (Template template : Template.all(null)) {
       assertThat(draft(template.id(), Map.of("purpose", " ")).yaml())
           .doesNotContain("purpose", "reference", "dataset", "sites");
     }

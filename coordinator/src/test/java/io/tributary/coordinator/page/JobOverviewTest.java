@@ -146,8 +146,25 @@ class JobOverviewTest {
             "held-out",
             new RoundRecord.HeldOut(1.0, 200, 200, "", List.of(), scores, null, null, null, null));
 
-    assertThat(JobScore.ofNewest(LiveSheetTest.JOB, List.of(record)))
-        .contains(new JobScore("AUC", 0.875, 1.0, false, null));
+    add("a", 1);
+    assertThat(JobScore.ofNewest(LiveSheetTest.JOB, all.getFirst(), List.of(record)))
+        .contains(new JobScore("AUC", 0.875, 1.0, false, null, 1, List.of()));
+  }
+
+  @Test
+  void aScoreNamesItsRoundAndTheSitesThatItLacks() {
+    add("a", 1);
+    RoundRecord.SiteLoss north =
+        new RoundRecord.SiteLoss("north", "reported", null, 0.5, 100L, null, null);
+    RoundRecord record =
+        Kinds.with(
+            LiveSheetTest.round(23, 0.5),
+            "held-out",
+            new RoundRecord.HeldOut(0.5, 100, 100, "", List.of(north)));
+    JobView job = Kinds.with(all.getFirst(), "sites", List.of("north", "valley"));
+    JobScore score = JobScore.ofNewest(LiveSheetTest.JOB, job, List.of(record)).orElseThrow();
+    assertThat(score.round()).isEqualTo(23);
+    assertThat(score.without()).containsExactly("valley");
   }
 
   @Test

@@ -141,6 +141,7 @@ class WorkbenchTest {
       for (String path :
           List.of(
               "sites/a/invite",
+              "sites/a/withdraw",
               "sites/a/revoke",
               "drafts",
               "drafts/resolve",

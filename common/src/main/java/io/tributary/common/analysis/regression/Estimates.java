@@ -1,6 +1,5 @@
 package io.tributary.common.analysis.regression;
 
-import io.tributary.common.model.AnalysisRules.Variable;
 import io.tributary.common.analysis.AnalysisPlan;
 import io.tributary.common.analysis.Cholesky;
 import io.tributary.common.analysis.Distributions;
@@ -11,6 +10,7 @@ import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.config.Kinds;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Method;
+import io.tributary.common.model.AnalysisRules.Variable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -136,7 +136,9 @@ final class Estimates {
         warnings);
   }
 
-  /** Returns the pooled moments of a covariate that the model takes as it is, or as its logarithm. */
+  /**
+   * Returns the pooled moments of a covariate that the model takes as it is, or as its logarithm.
+   */
   Optional<Moments> moments(Variable covariate) {
     return predictors.stream()
         .filter(each -> each.factors().size() == 1 && each.column().equals(covariate.name()))

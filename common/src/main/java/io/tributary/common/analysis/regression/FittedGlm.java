@@ -1,13 +1,13 @@
 package io.tributary.common.analysis.regression;
 
-import io.tributary.common.model.UsualRange;
-import java.util.Optional;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.analysis.result.Regression;
 import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.AnalysisRules.Variable;
+import io.tributary.common.model.UsualRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.DoubleUnaryOperator;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;

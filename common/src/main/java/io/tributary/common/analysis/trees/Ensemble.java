@@ -1,11 +1,11 @@
 package io.tributary.common.analysis.trees;
 
-import io.tributary.common.model.UsualRange;
-import java.util.Optional;
-import java.util.DoubleSummaryStatistics;
 import io.tributary.common.analysis.FittedModel;
 import io.tributary.common.model.AnalysisRules.Variable;
+import io.tributary.common.model.UsualRange;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.Optional;
 
 /** Boosted trees that predict. */
 public final class Ensemble implements FittedModel {
