@@ -55,9 +55,9 @@ def demo() -> None:
 
 
 def page() -> None:
-    tests = ["-Dit.test=OverviewIT", "-Dtest=none", "-Dsurefire.failIfNoSpecifiedTests=false", "-Dfailsafe.failIfNoSpecifiedTests=false"]
+    tests = ["-Dit.test=OverviewIT,StewardPageIT", "-Dtest=none", "-Dsurefire.failIfNoSpecifiedTests=false", "-Dfailsafe.failIfNoSpecifiedTests=false"]
     subprocess.run(["mvn", "-q", "-Pslow", "-pl", "lab", "-am", *tests, "verify"], cwd=ROOT, check=True)
-    for taken, name in ("overview", "page"), ("predictor", "new-job"):
+    for taken, name in ("overview", "page"), ("predictor", "new-job"), ("steward-jobs", "site"):
         shutil.copy(ROOT / f"lab/target/pictures/{taken}.png", PICTURES / f"{name}.png")
 
 

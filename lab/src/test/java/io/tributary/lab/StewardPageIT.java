@@ -87,8 +87,8 @@ class StewardPageIT {
   }
 
   private static void disagree(Browser eve, Browser bob) throws Exception {
-    review(eve, "disputed", "total to 4.8");
-    review(bob, "disputed", "total to 4.8");
+    review(eve, "disputed", "total to 4.90");
+    review(bob, "disputed", "total to 4.90");
     new Keyboard(bob).at("Reason", "no consent");
     new Keyboard(bob).at("Refuse", ENTER);
     bob.await("refused by steward bob");

@@ -296,23 +296,19 @@ class StudyLeadIT {
   }
 
   @Test
-  void aChatModelIsFineTunedAndTalkedTo() throws Exception {
+  void aLanguageModelIsFineTunedAndWritesInAChat() throws Exception {
     String commit = "c".repeat(40);
     Path cached = directory.resolve("hub/models--tiny--chat");
     Files.writeString(Files.createDirectories(cached.resolve("refs")).resolve("main"), commit);
-    Path model = Files.createDirectories(cached.resolve("snapshots")).resolve(commit);
-    writeModel(model);
-    Files.writeString(
-        model.resolve("chat_template.jinja"),
-        "{% for m in messages %}{{ m.role[0] }}:{{ m.content }};{% endfor %}{{ 'a:' if add_generation_prompt }}");
-    join(invite("north"), "prompt,answer", row -> "hi " + row + ",ho");
+    writeModel(Files.createDirectories(cached.resolve("snapshots")).resolve(commit));
+    join(invite("north"), "text", row -> "hi " + row + " ho ho ho", "--text", "text");
     newJob(2, "talk");
     keys.at("Base model", "tiny/chat");
     keys.at("Rounds", "2");
     keys.at("Start the job", ENTER);
     browser.await("Try the model");
     for (String message : List.of("hi 1", "hi 2")) {
-      keys.at("Message", message + ENTER);
+      keys.at("Text to continue", message + ENTER);
       browser.await(message + "[\\s\\S]*\\bSend\\b");
     }
     assertThat(browser.value("document.querySelectorAll('.turn').length").asInt()).isEqualTo(4);

@@ -85,19 +85,21 @@ public final class SiteStanding {
           .formatted(Sheet.number(now.spent()), delta);
     }
     String reserved = Sheet.number(now.withRunsUnderWay());
-    return "Epsilon %s (one more job of this size fits the budget of %s, at delta %s. %s)"
+    String spent =
+        now.withRunsUnderWay() == 0
+            ? "Nothing is spent yet."
+            : "Spent so far: %s%s. Epsilons do not simply add up, and a job with DP-SGD may need more room than its epsilon."
+                .formatted(
+                    Sheet.number(now.spent()),
+                    reserved.equals(Sheet.number(now.spent()))
+                        ? ""
+                        : ", and " + reserved + " when the running jobs have ended");
+    return "Epsilon %s (by one more job, within the budget of %s, at delta %s. %s)"
         .formatted(
             Sheet.number(account.largestJobThatFits(dataset)),
             Sheet.number(now.budget()),
             delta,
-            now.withRunsUnderWay() == 0
-                ? "Nothing is spent yet."
-                : "Spent so far: %s%s. Epsilons do not simply add up."
-                    .formatted(
-                        Sheet.number(now.spent()),
-                        reserved.equals(Sheet.number(now.spent()))
-                            ? ""
-                            : ", and " + reserved + " when the running jobs have ended"));
+            spent);
   }
 
   private static String required(SitePolicy policy) {

@@ -775,9 +775,9 @@ public final class SpendAccount {
   }
 
   /**
-   * Returns the largest epsilon, in whole hundredths, of one more job that a data set's budget has
-   * room for. No mechanism of that epsilon costs more at the budget's order than a Gaussian one,
-   * whose cost is proportional to the order.
+   * Returns the largest epsilon, in whole hundredths, of one more job of Gaussian sums that a data
+   * set's budget has room for. Their cost is proportional to the order. That of sampled steps is
+   * not, so DP-SGD of the same epsilon may take more or less room at the budget's order.
    */
   public synchronized double largestJobThatFits(String dataset) {
     SiteBudget budget = Objects.requireNonNull(budgets.covering(dataset));

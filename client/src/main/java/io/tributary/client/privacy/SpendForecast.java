@@ -41,15 +41,22 @@ record SpendForecast(
     boolean hasSplit) {
   String cost(Plan plan) {
     IntToDoubleFunction cost = costOf(plan);
+    String total = String.format(Locale.ROOT, "brings this site's total to %.2f", together(cost));
+    String effect;
+    if (budget == null) {
+      effect = total + ", and this site has no budget";
+    } else {
+      effect =
+          (fits.test(cost) ? total + " of its" : "does not fit the rest of this site's")
+              + " budget of "
+              + Sheet.number(budget.epsilon());
+    }
     return String.format(
         Locale.ROOT,
-        "It costs epsilon %.2f (delta %s), which brings this site's total to %.2f%s.",
+        "It costs epsilon %.2f (delta %s), which %s.",
         Accountant.epsilon(cost, now.delta()),
         PrivateTerms.shown(now.delta()),
-        together(cost),
-        budget == null
-            ? ", and this site has no budget"
-            : " of its budget of " + Sheet.number(budget.epsilon()));
+        effect);
   }
 
   private static IntToDoubleFunction costOf(Plan plan) {

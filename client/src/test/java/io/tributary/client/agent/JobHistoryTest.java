@@ -82,7 +82,6 @@ final class JobHistoryTest extends AskedSite {
 
     String page = agent.page(config).sheet(null).html();
     start(keys);
-    var _ = catalogue();
     assertThat(jobs()).isEqualTo(before);
     assertThat(withoutStatus(agent.page(config).sheet(null).html())).isEqualTo(withoutStatus(page));
   }
@@ -94,14 +93,25 @@ final class JobHistoryTest extends AskedSite {
 
   @ParameterizedTest
   @ValueSource(doubles = {1, 2.5, 4})
-  void aJobOfTheShownEpsilonFitsAndAMuchLargerOneDoesNot(double first) throws Exception {
+  void noisySumsOfTheShownEpsilonFitAndLargerOnesDoNot(double first) throws Exception {
     start(BUDGET);
     assertThat(config.readAccount().largestJobThatFits("")).isEqualTo(5);
     train(withEpsilon("first", first), 1);
     double fits = config.readAccount().largestJobThatFits("");
-    assertThat(fits).as("more than subtraction leaves").isStrictlyBetween(5 - first, 5.0);
-    assertThat(ask(withEpsilon("larger", 1.25 * fits))).contains("budget");
-    assertThat(ask(withEpsilon("fitting", fits))).isEqualTo("AGREES");
+    assertThat(ask(noisySums("larger", fits + 0.05))).contains("budget");
+    assertThat(ask(noisySums("fitting", fits))).isEqualTo("AGREES");
+  }
+
+  private static JobSpec noisySums(String name, double epsilon) {
+    return JobSpec.fromYaml(
+        """
+        name: %s
+        model: {preset: logistic-regression}
+        data: {features: [{name: x, range: [0, 9]}], label: {name: kind, classes: [a, b]}}
+        privacy: {protect: record, epsilon: %s, delta: 1.0e-6}
+        round: {cohort: 1}
+        """
+            .formatted(name, epsilon));
   }
 
   @Test

@@ -177,6 +177,10 @@ class JobOverviewTest {
         .map(line -> line.name() + line.points().stream().map(Sheet.Point::value).toList())
         .containsExactly("b[5.0, 4.0, 1.0]", "a[3.0, 2.0]");
     assertThat(((Sheet.Table) sections.get(1)).rows())
+        .as("the kept models, which are not the last ones")
+        .containsExactly(
+            Sheet.row("b", 1, null, 5.0, null, ""), Sheet.row("a", 1, null, 3.0, null, ""));
+    assertThat(((Sheet.Table) sections.get(2)).rows())
         .containsExactly(Sheet.row("rounds", "3", "2"));
     assertThatThrownBy(() -> compared.of(List.of("c"), all)).hasMessageContaining("no job c");
   }
