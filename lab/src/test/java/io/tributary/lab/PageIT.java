@@ -97,6 +97,10 @@ class PageIT {
               node -> node.at("/role/value").asText().matches("button|link|image|region|heading"))
           .isNotEmpty()
           .noneMatch(node -> node.at("/name/value").asText().isBlank());
+      browser.tab("Rounds");
+      browser.post("/refresh", Map.of());
+      browser.await("\\n11\\s+committed[\\s\\S]*\\n1\\s+committed");
+      browser.printsWhole();
       String hash = browser.value("document.querySelector('dd.code').textContent").asText();
 
       browser.open(PageServer.link(home.siteDirectory("north").resolve("home"), true));
@@ -127,10 +131,6 @@ class PageIT {
       browser.click("[data-view=jobs]");
       browser.click("a[href='#job=patients']");
       browser.await("Round 40 of 40, completed");
-      browser.tab("Rounds");
-      browser.post("/refresh", Map.of());
-      browser.await("\\n40\\s+committed[\\s\\S]*\\n1\\s+committed");
-      browser.printsWhole();
       assertThat(browser.log("browser"))
           .as("only of the times without a coordinator")
           .allMatch(line -> line.contains("net::ERR_"));

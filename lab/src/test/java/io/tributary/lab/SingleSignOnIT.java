@@ -190,7 +190,7 @@ class SingleSignOnIT {
       browser.await("Review");
       Keyboard keys = new Keyboard(browser);
       keys.at("Review", Keyboard.ENTER);
-      browser.await("What leaves this site");
+      browser.await("What it costs");
       keys.at("Approve", Keyboard.ENTER);
       assertThat(job.get().isCompleted()).isTrue();
       assertThat(audit("north-home")).contains("steward \"eve\" (sso id-eve)\",\"did\":\"approved");

@@ -62,6 +62,8 @@ class StewardPageIT {
         operator.submit(privateJob("next", 3));
         eve.await("next\\s+waits for you");
         eve.await("Results of 3 jobs\\s+\\(1 with noise, 2 without\\)[\\s\\S]*Epsilon 3.46");
+        eve.await("must add noise, but its policy also allows exact statistics");
+        eve.value("scrollTo(0, 0)");
         eve.picture("steward-jobs", "light", 1240, 900);
         eve.picture("steward-jobs-phone", "light", 375, 1500);
         assertThat(

@@ -3,11 +3,14 @@ package io.tributary.client.history;
 import io.tributary.client.config.DatasetNames;
 import io.tributary.client.config.SiteDatasets;
 import io.tributary.client.config.SitePolicy;
+import io.tributary.client.consent.PolicyChecks;
 import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.terms.PrivateTerms;
+import io.tributary.common.job.Requirement;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.page.Sheet.Cell;
 import io.tributary.common.page.Sheet.Look;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,8 +114,20 @@ public final class SiteStanding {
           case NOTHING -> "no protection: the coordinator may see its exact results";
         };
     return protection
+        + exceptions(policy)
         + (policy.approval() == SitePolicy.Approval.STEWARD
             ? ". A person approves each job."
             : ". Its policy decides on each job, unless a person refuses it.");
+  }
+
+  private static String exceptions(SitePolicy policy) {
+    List<String> allowed = new ArrayList<>();
+    if (policy.require() != Requirement.NOTHING && PolicyChecks.givesStatistics(policy)) {
+      allowed.add("exact statistics");
+    }
+    if (policy.require() == Requirement.DIFFERENTIAL_PRIVACY && policy.analyses() != null) {
+      policy.analyses().forEach(method -> allowed.add("the analysis " + method));
+    }
+    return allowed.isEmpty() ? "" : ", but its policy also allows " + String.join(" and ", allowed);
   }
 }

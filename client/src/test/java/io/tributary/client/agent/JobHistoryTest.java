@@ -86,9 +86,11 @@ final class JobHistoryTest extends AskedSite {
     assertThat(withoutStatus(agent.page(config).sheet(null).html())).isEqualTo(withoutStatus(page));
   }
 
-  /** The first line says what the process does, and the fake coordinator has a new port. */
+  /**
+   * The first line says what the process does, and each start here has a new port and certificate.
+   */
   private static String withoutStatus(String html) {
-    return html.replaceAll("<p role=status.*?</p>|127.0.0.1:\\d+", "");
+    return html.replaceAll("<p role=status.*?</p>|<h2>Connection.*", "");
   }
 
   @ParameterizedTest

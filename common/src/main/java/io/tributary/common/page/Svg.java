@@ -23,6 +23,10 @@ final class Svg {
   private static final int BOTTOM = 168;
   private static final int MOST_DOTS = 30;
   private static final int MOST_BARS = 200;
+
+  /** A phone shrinks a plot to fit. The labels of a wider one would be too small, so it scrolls. */
+  private static final int MAX_SHRUNK_WIDTH = 450;
+
   private static final int WIDTH = 1_000;
   private static final int HEIGHT = 200;
 
@@ -206,8 +210,8 @@ final class Svg {
   /** A section with one plot; the content and the legend are HTML. */
   static String plot(String title, int width, int height, CharSequence content, String legend) {
     return format(
-        "<section class=plot><h2>%s</h2><div class=wide tabindex=0 role=region aria-label='%1$s, to scroll'><svg width=%d viewBox='0 0 %2$d %d' role=img aria-label='%1$s'>%s</svg></div><p class=legend>%s</p></section>",
-        escaped(title), width, height, content, legend);
+        "<section class=plot><h2>%s</h2><div class='wide%6$s' tabindex=0 role=region aria-label='%1$s, to scroll'><svg width=%d viewBox='0 0 %2$d %d' role=img aria-label='%1$s'>%s</svg></div><p class=legend>%s</p></section>",
+        escaped(title), width, height, content, legend, width > MAX_SHRUNK_WIDTH ? " scrolls" : "");
   }
 
   @SuppressWarnings("AnnotateFormatMethod")
