@@ -52,7 +52,7 @@ final class SiteJobsCommand extends SiteQuestion {
                     job.decided(),
                     "what left",
                     job.whatLeft(),
-                    "cost",
+                    "cost so far",
                     job.cost(),
                     "scores here",
                     job.scores()))

@@ -9,6 +9,7 @@ import io.tributary.cli.options.SiteQuestion;
 import io.tributary.cli.progress.Counted;
 import io.tributary.cli.progress.LiveLine;
 import io.tributary.client.SiteConfig;
+import io.tributary.client.config.DatasetNames;
 import io.tributary.client.privacy.SpendAccount;
 import io.tributary.client.terms.PrivateTerms;
 import io.tributary.common.algorithm.LocalTraining;
@@ -30,6 +31,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Locale;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -407,6 +409,13 @@ public final class PrivacyCommand extends Noun {
                     ? "This site has no budget: it also takes jobs without privacy, which no"
                         + " epsilon covers."
                     : "Budget: " + statement.budget() + ". Jobs without privacy are not covered.");
+            if (statement.budget() != null) {
+              out.printf(
+                  Locale.ROOT,
+                  "One more job of epsilon %.2f fits. With DP-SGD, it may need more room.%n",
+                  account.largestJobThatFits(
+                      Objects.requireNonNullElse(dataset, DatasetNames.DEFAULT)));
+            }
           });
     }
   }

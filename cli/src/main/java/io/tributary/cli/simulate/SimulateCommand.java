@@ -213,7 +213,7 @@ public final class SimulateCommand extends Verb {
       names = "--policy",
       paramLabel = "POLICY",
       description =
-          "The sites' policy: default, none, or a YAML file with the key policy, such as a site's file. Default: none with --sites, and otherwise that of a real site.")
+          "The sites' policy: default, none, a value of policy.require, or a YAML file with the key policy, such as a site's file. Default: none with --sites, and otherwise that of a real site which requires nothing.")
   private String policy;
 
   @Option(

@@ -113,7 +113,7 @@ public final class ReleaseGate {
   public Optional<String> warning(ExactRelease release) {
     return near("", release)
         .map(near ->
-            "%s of the job %s, and the two results together can show those persons. So the job waits for `tributary client approve`."
+            "%s of the job %s, and the two results together can show those persons. So the job waits for an approval."
                 .formatted(near.difference(), near.run()));
   }
 

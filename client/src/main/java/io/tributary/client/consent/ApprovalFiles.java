@@ -318,7 +318,7 @@ public final class ApprovalFiles {
     if (found.size() != 1) {
       throw UserErrorException.usage(
           found.isEmpty()
-              ? "this site knows no job %s: `tributary client jobs` shows all; name one, or at least %d digits of its digest. A file is known after `tributary client explain --job FILE`"
+              ? "this site has the text of no job %s. It keeps none of a job that its policy has declined, or that has ended unread. Name another that `tributary client jobs` shows, or at least %d digits of its digest. A file is known after `tributary client explain --job FILE`"
                   .formatted(word, SHORT_DIGITS)
               : "%s stands for %d jobs: name one by its digest, %s"
                   .formatted(

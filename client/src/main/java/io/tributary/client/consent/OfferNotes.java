@@ -32,7 +32,9 @@ record OfferNotes(Audit audit) {
         "uploads",
         WhatLeaves.uploads(job).orElse(null),
         "evaluations",
-        WhatLeaves.evaluations(job).orElse(null));
+        WhatLeaves.evaluations(job).orElse(null),
+        "metrics",
+        WhatLeaves.tellsNumberOfRecords(job) ? "records" : null);
   }
 
   /** A job that its plan refuses is never announced, so this is its only line with a name. */
@@ -47,6 +49,8 @@ record OfferNotes(Audit audit) {
         job.purpose(),
         "reference",
         job.reference(),
+        "masked",
+        job.masksUpdates(),
         "reason",
         answer.getObstacle() == Obstacle.OBSTACLE_PASSING ? null : answer.getReason(),
         "metrics",

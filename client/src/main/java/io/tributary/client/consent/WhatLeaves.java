@@ -20,8 +20,7 @@ public final class WhatLeaves {
             .collect(Collectors.joining(" and "));
     return kinds.isEmpty()
         ? Optional.empty()
-        : Optional.of(
-            kinds + noise(job) + (job.masksUpdates() ? ", under secure aggregation" : ""));
+        : Optional.of(kinds + noise(job) + (job.masksUpdates() ? " under secure aggregation" : ""));
   }
 
   private static String kind(Release release) {
@@ -40,6 +39,11 @@ public final class WhatLeaves {
       case COMPARISON -> Optional.of("exact scores of the compared models");
       case ROLL_CALL -> Optional.empty();
     };
+  }
+
+  /** A model's job needs it for its weights and losses, and no noise or mask hides it. */
+  public static boolean tellsNumberOfRecords(JobSpec job) {
+    return RoundProgram.of(job).evaluation() == RoundProgram.Evaluation.VALIDATION;
   }
 
   private static String noise(JobSpec job) {

@@ -135,7 +135,7 @@ record ExplanationText(UpdateExplanation leaving) {
               .formatted(ThresholdCounts.THRESHOLDS.size());
       case LANGUAGE_MODEL, INFILLING, MASKED_LANGUAGE_MODEL ->
           """
-          With evaluate.target-accuracy, it also sends the number of correct tokens.
+          It also sends, with evaluate.target-accuracy: the number of correct tokens.
           On conversations, it sends the number of answers, and of those that are right in every token.
           """;
       case CUSTOM ->

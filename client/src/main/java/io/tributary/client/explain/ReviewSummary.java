@@ -6,10 +6,9 @@ import io.tributary.common.job.JobSpec;
 import io.tributary.common.page.Sheet;
 import io.tributary.common.program.JobNoise;
 import io.tributary.common.program.RoundProgram;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +27,14 @@ public final class ReviewSummary {
   }
 
   private static String leaves(JobSpec job, Optional<String> evaluations) {
-    String all =
-        Stream.concat(WhatLeaves.uploads(job).stream(), evaluations.stream())
-            .collect(Collectors.joining(", and "));
-    return all.isEmpty()
-        ? "This site sends no result of its records."
-        : "This site sends " + all + ", but not the records themselves.";
+    List<String> all = new ArrayList<>(WhatLeaves.uploads(job).stream().toList());
+    evaluations.ifPresent(all::add);
+    if (all.isEmpty()) {
+      return "This site sends no result of its records.";
+    } else if (WhatLeaves.tellsNumberOfRecords(job)) {
+      all.add("and its number of records");
+    }
+    return "This site sends " + String.join(", ", all) + ", but not the records themselves.";
   }
 
   private static String readers(JobSpec job, boolean evaluates) {

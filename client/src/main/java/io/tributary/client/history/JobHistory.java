@@ -104,7 +104,9 @@ public final class JobHistory {
         kept.map(Approvals.Entry::question).orElse(null),
         offer.run,
         offer.firstAt.isEmpty() ? null : offer.firstAt,
-        offer.progress(),
+        state.equals("waits") && offer.run != null
+            ? "submitted, and this site does nothing for it yet"
+            : offer.progress(),
         offer.hasEnded(),
         decisions,
         offer.declined != null && offer.takesSomeForm

@@ -50,11 +50,6 @@ public record JobRecord(
     boolean repeats(Decision other) {
       return who.equals(other.who) && did.equals(other.did) && Objects.equals(reason, other.reason);
     }
-
-    @Override
-    public String toString() {
-      return "%s by %s, %s%s".formatted(did, who, at, reason == null ? "" : ": " + reason);
-    }
   }
 
   public boolean waits() {
@@ -70,7 +65,18 @@ public record JobRecord(
 
   /** Says who decided what, the oldest decision first. */
   public String decided() {
-    List<String> all = new ArrayList<>(decisions.stream().map(Decision::toString).toList());
+    List<String> all = new ArrayList<>();
+    String before = "";
+    for (Decision made : decisions) {
+      all.add(
+          "%s by %s, %s%s"
+              .formatted(
+                  before.equals("approved") && made.did.equals("refused") ? "withdrawn" : made.did,
+                  made.who,
+                  made.at,
+                  made.reason == null ? "" : ": " + made.reason));
+      before = made.did;
+    }
     if (declined != null) {
       all.add("declined by this site: " + declined);
     }

@@ -3,7 +3,6 @@ package io.tributary.client.history;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tributary.client.consent.SiteConsent;
 import io.tributary.common.job.ShownState;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One job as the lines of a site's audit tell of it, from the first question to its end. */
 final class Offer {
+  private static final String SIZE = "its number of records";
+
   final String name;
   final String firstAt;
 
@@ -33,6 +34,8 @@ final class Offer {
   private String state = "not submitted";
   private String reason = "";
   private boolean ended;
+  private boolean declinedWithMasks;
+  private boolean resultsTellSize;
   private final Tally uploads = new Tally("uploads");
   private final Tally evaluations = new Tally("evaluation results");
   private final Set<String> toldBefore = new LinkedHashSet<>();
@@ -72,17 +75,14 @@ final class Offer {
     switch (did) {
       case "checked-job" -> {
         describe(line);
-        takesSomeForm |= !line.has("reason");
-        declined = line.has("reason") ? ownReason(line) : declined;
-        if (line.has("metrics")) {
-          toldBefore.add("its number of records");
-        }
+        checked(line);
       }
       case "named-values" -> toldBefore.add("common values of " + line.path("columns").asText());
       case "sent-labels" -> toldBefore.add("the labels " + line.path("labels").asText());
       case "examined-job" -> {
         describe(line);
         uploads.what = line.path("uploads").asText("uploads");
+        resultsTellSize = line.has("metrics");
         evaluations.what = line.path("evaluations").textValue();
       }
       case "announced" -> {
@@ -107,6 +107,19 @@ final class Offer {
         }
       }
       default -> {}
+    }
+  }
+
+  /** A plan adds masks if a site needs them, so a refusal with them has the real cause. */
+  private void checked(JsonNode line) {
+    boolean masked = line.path("masked").asBoolean();
+    takesSomeForm |= !line.has("reason");
+    if (line.has("reason") && (masked || !declinedWithMasks)) {
+      declined = ownReason(line);
+      declinedWithMasks = masked;
+    }
+    if (line.has("metrics")) {
+      toldBefore.add(SIZE);
     }
   }
 
@@ -160,13 +173,16 @@ final class Offer {
   }
 
   List<String> left() {
-    List<String> all = new ArrayList<>();
+    Set<String> all = new LinkedHashSet<>();
     for (Tally tally : List.of(uploads, evaluations)) {
       if (tally.hasAny()) {
         all.add(tally.toString());
       }
     }
+    if (resultsTellSize && hasSentResults()) {
+      all.add(SIZE);
+    }
     all.addAll(toldBefore);
-    return all;
+    return List.copyOf(all);
   }
 }

@@ -20,7 +20,15 @@ final class JobTable {
             ? "Jobs"
             : "The newest %d of %d jobs; tributary client jobs lists all"
                 .formatted(MAX_ROWS, jobs.size()),
-        List.of("job", "state", "review", "offered", "decided", "what left", "cost", "scores here"),
+        List.of(
+            "job",
+            "state",
+            "review",
+            "offered",
+            "decided",
+            "what left",
+            "cost so far",
+            "scores here"),
         jobs.stream().limit(MAX_ROWS).map(JobTable::row).toList());
   }
 

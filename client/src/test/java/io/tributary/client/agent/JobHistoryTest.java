@@ -3,12 +3,16 @@ package io.tributary.client.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.tributary.client.consent.ApprovalFiles;
 import io.tributary.client.consent.Approvals;
 import io.tributary.client.history.JobHistory;
 import io.tributary.client.history.JobRecord;
 import io.tributary.common.audit.Audit;
+import io.tributary.common.config.ConfigReader;
+import io.tributary.common.config.Kinds;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.wire.v1.CheckRequest;
 import io.tributary.common.wire.v1.Envelope;
 import io.tributary.common.wire.v1.Farewell;
 import java.io.IOException;
@@ -77,7 +81,9 @@ final class JobHistoryTest extends AskedSite {
     assertThat(row.asked()).matches("\\d{4}-.*Z, by ada: Find risks");
     assertThat(List.of(row.decided(), row.whatLeft(), row.progress()))
         .containsExactly(
-            "taken by this site's policy", "model updates with noise, 2 times", "stopped");
+            "taken by this site's policy",
+            "model updates with noise, 2 times; its number of records",
+            "stopped");
     assertThat(row.epsilon()).isEqualTo(config.readAccount().statement().spent());
 
     String page = agent.page(config).sheet(null).html();
@@ -129,8 +135,9 @@ final class JobHistoryTest extends AskedSite {
     steward.decide(steward.find("first"), false, "consent withdrawn");
     assertThat(answer()).startsWith("REFUSES");
     assertThat(row("first").decided())
-        .matches("approved by user .*Z; refused by user .*Z: consent withdrawn");
-    assertThat(row("first").whatLeft()).isEqualTo("model updates without noise");
+        .matches("approved by user .*Z; withdrawn by user .*Z: consent withdrawn");
+    assertThat(row("first").whatLeft())
+        .isEqualTo("model updates without noise; its number of records");
 
     JobSpec second = job("second", "");
     assertThat(ask(second)).startsWith("WAITS");
@@ -156,6 +163,29 @@ final class JobHistoryTest extends AskedSite {
     files.shownTo("eve", job, entry.digest());
     files.decideAs("eve", entry, true, null);
     assertThat(row("first").state()).isEqualTo("approved");
+  }
+
+  @Test
+  void aDraftShowsWhyItIsDeclinedEvenWithMasks() throws Exception {
+    start("data: t.csv\npolicy: {require: secure-aggregation, max-rounds: 2}");
+    JobSpec plain = Kinds.with(job("draft", ""), "rounds", 2);
+    JobSpec masked =
+        JobSpec.fromYaml(
+            ConfigReader.toYaml(job("draft", ""))
+                .replaceAll("(cohort|quorum): 1", "$1: 3")
+                .replaceAll("(?m)^privacy:\\n( .*\\n)*", "")
+                .concat("privacy: {masked: true, least-cell: 10}"));
+    for (JobSpec form : List.of(plain, masked, plain)) {
+      peer.send(
+          Envelope.newBuilder()
+              .setCheckRequest(
+                  CheckRequest.newBuilder().setJobJson(ByteString.copyFrom(form.toJson()))));
+      assertThat(peer.expect(Envelope.MessageCase.CHECK_ANSWER).getCheckAnswer().getReason())
+          .isNotEmpty();
+    }
+    assertThat(jobs()).hasSize(1);
+    assertThat(row("draft").progress()).isEqualTo("not submitted");
+    assertThat(row("draft").decided()).contains("policy.max-rounds is 2");
   }
 
   @Test

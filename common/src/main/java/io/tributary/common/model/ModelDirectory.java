@@ -9,6 +9,7 @@ import io.tributary.common.config.UserErrorException;
 import io.tributary.common.store.DurableFiles;
 import io.tributary.common.store.FloatFile;
 import io.tributary.common.store.Sha256;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -260,6 +261,11 @@ public final class ModelDirectory {
             directory
                 + " holds no model of Tributary's, but one for transformers or PEFT: name the directory that it was exported from, or convert a whole model by `tributary model import`",
             e);
+      }
+      File[] within =
+          directory.toFile().listFiles(each -> new File(each, DESCRIPTION_FILE).exists());
+      if (within != null && within.length == 1) {
+        throw failed("%s holds no model itself: give %s".formatted(directory, within[0]), e);
       }
       throw failed(
           "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"

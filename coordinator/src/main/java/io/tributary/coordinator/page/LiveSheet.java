@@ -201,8 +201,11 @@ public final class LiveSheet {
               ? List.of("go-on", "pause", "stop", "clone")
               : List.of("pause", "stop", "clone");
       case PAUSED -> List.of("resume", "stop", "clone");
+      // Until it is stopped, a job that can be resumed keeps its share of the sites' budgets.
       case FAILED ->
-          JobWaits.lacksSites(view) ? List.of("resume", "clone", "delete") : verbsAfterEnd(view);
+          JobWaits.lacksSites(view)
+              ? List.of("resume", "stop", "clone", "delete")
+              : verbsAfterEnd(view);
       case COMPLETED, STOPPED -> verbsAfterEnd(view);
       default -> List.of("clone");
     };
