@@ -347,9 +347,11 @@ class CompareTest extends ExampleFederation {
     federate("patients");
     patients("");
     Path folder = Files.createDirectory(directory.resolve("tables"));
-    Files.copy(directory.resolve("north.csv"), folder.resolve("a.csv"));
+    List<String> lines = Files.readAllLines(directory.resolve("north.csv"));
+    Files.write(folder.resolve("a.csv"), lines);
     Files.write(
-        folder.resolve("b.csv"), Files.readAllLines(folder.resolve("a.csv")).subList(0, 20));
+        folder.resolve("b.csv"),
+        lines.subList(0, 20).stream().map(line -> line.replace("invented-", "other-")).toList());
     change("north.yaml", "data: north.csv", "data: {path: tables, format: csv}");
     finish();
     Files.delete(folder.resolve("b.csv"));
