@@ -312,7 +312,10 @@ class TablesTest extends ExampleFederation {
         http(401, each, path, token.replace("view", "admin"), null);
       }
       assertThat(http(200, each, "v1/events", token, null))
-          .contains("patients", "north", "verified up to round 15");
+          .contains(
+              "patients",
+              "north",
+              "verified up to " + (each.equals(home) ? "round" : "log entry") + " 15");
       assertThat(http(200, each, "metrics?sites=true", token, null)).contains("site=\"north\"");
       metrics.append(http(200, each, "metrics", token, null)).append('\n');
     }

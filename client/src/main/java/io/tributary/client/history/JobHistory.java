@@ -63,6 +63,8 @@ public final class JobHistory {
       all.add(
           record(new Offer(file.name(), audited.firstRead(file.digest()).orElse("")), file, null));
     }
+    // A job that is still being planned has asked nothing of this site that a person could review.
+    all.removeIf(job -> job.state().equals("undecided") && !job.ended() && job.left().isEmpty());
     all.sort(
         Comparator.comparing(JobRecord::waits)
             .thenComparing(job -> Objects.toString(job.offeredAt(), ""))

@@ -180,8 +180,8 @@ public final class SitePage implements PageServer.Subject {
                     ? Cell.of("THE COORDINATOR HAS SIGNED TWO HISTORIES", Look.BAD)
                     : chain
                         .last()
-                        .map(
-                            entry -> Cell.of("verified up to entry " + entry.sequence(), Look.GOOD))
+                        .map(entry ->
+                            Cell.of("verified up to log entry " + entry.sequence(), Look.GOOD))
                         .orElse(null),
                 chain.last().map(any -> Cell.hash(chain.headHash().hex())).orElse(null)));
       }
