@@ -23,6 +23,7 @@ import java.time.Clock;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a real site's page and {@code client jobs} say of its jobs. */
 @NullMarked
+@Tag("slow")
 @Timeout(120)
 final class JobHistoryTest extends AskedSite {
   private static final String BUDGET = "data: t.csv\nprivacy: {epsilon: 5, delta: 1.0e-6}\n";
