@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.deeplearning4j.nn.conf.NeuralNetConfiguration;
@@ -82,7 +83,10 @@ class NetworkFileTest {
                 .map(each -> tensor(each.getKey(), each.getValue()))
                 .toList());
     float[] start = Nd4j.toFlattened('c', tensors.values()).toFloatVector();
-    INDArray images = Nd4j.rand(DataType.FLOAT, ROWS, 2, 4, 4);
+    INDArray images =
+        Nd4j.createFromArray(new Random(1).doubles(ROWS * 2 * 4 * 4).toArray())
+            .castTo(DataType.FLOAT)
+            .reshape(ROWS, 2, 4, 4);
     DataSet data = new DataSet(images, Nd4j.tile(Nd4j.eye(2).castTo(DataType.FLOAT), ROWS / 2, 1));
 
     float[] trained =
