@@ -890,7 +890,7 @@ def _job_text(job, model=None, **defaults):
         except (OSError, TypeError) as failure:
             raise Error(f"the job is a dict, or the name of a YAML file: {failure}") from None
         if model and re.search(r"(?m)^model\s*:", text):
-            raise Error(f"{job} states a model, and the trainer has one too: leave one of them out")
+            raise Error(f"{job} sets a model, and the trainer has one too: leave one of them out")
         return text + (f"\nmodel: {json.dumps(model)}\n" if model else "")
     job = _keys(job)
     if model:
@@ -1307,7 +1307,7 @@ class Federation:
                 job = self._ask("POST", "jobs", body=text)
                 break
             except Error as failure:
-                taken = re.match(r"this home already has a job (\S+),", str(failure))
+                taken = re.match(r"this state directory already has a job (\S+),", str(failure))
                 if unanswered and taken and taken[1] not in (earlier or ()):
                     return taken[1]
                 late = time.monotonic() > deadline

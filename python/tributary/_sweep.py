@@ -164,7 +164,7 @@ def _settings(named: Any, vary: Any) -> dict[str, dict[str, Any]]:
     settings: dict[str, dict[str, Any]] = {}
     for (name, changes), *varied in itertools.product(named.items(), *axes):
         if twice := [key for key, _ in varied if key in changes]:
-            raise _core.Error(f"vary and the setting {name} both state {twice[0]}: leave one of them out")
+            raise _core.Error(f"vary and the setting {name} both set {twice[0]}: leave one of them out")
         words = [str(name), *(f"{key}={_label(value)}" for key, value in varied)]
         label = ", ".join(filter(None, words)) or "the job"
         if label in settings:
@@ -184,7 +184,7 @@ def _changed(arguments: dict[str, Any], changes: dict[str, Any]) -> dict[str, An
     for key, value in changes.items():
         *groups, last = key.replace("_", "-").split(".")
         if key in ("seed", "out", "quiet"):
-            raise _core.Error(f"a setting cannot state {key}: pass {'seeds' if key == 'seed' else key}= to sweep")
+            raise _core.Error(f"a setting cannot set {key}: pass {'seeds' if key == 'seed' else key}= to sweep")
         if not groups and last not in _JOB_KEYS:
             call.update({} if key == "job" else {last.replace("-", "_"): value})
             continue

@@ -20,8 +20,8 @@ from ._generators import Generators
 from ._project import Project
 
 _CLIENTS = (NumPyClient, Client)
-_SECURE = 'state "privacy": {"masked": True} in the job for secure aggregation'
-_CLIPPED = "state update.clipping-norm in the job, which clips but adds no noise"
+_SECURE = 'set "privacy": {"masked": True} in the job for secure aggregation'
+_CLIPPED = "set update.clipping-norm in the job, which clips but adds no noise"
 _MODS_THAT_NEED_A_SERVER = {
     "secagg_mod": _SECURE,
     "secaggplus_mod": _SECURE,

@@ -47,7 +47,7 @@ def _value(node: Any) -> Any:
     if isinstance(node, yaml.MappingNode):
         keys = [str(key.value) for key, _ in node.value]
         if twice := [key for key in keys if keys.count(key) > 1]:
-            raise _core.Error(f"the job states {twice[0]} twice")
+            raise _core.Error(f"the job sets {twice[0]} twice")
         return {key: _value(value) for key, (_, value) in zip(keys, node.value)}
     if isinstance(node, yaml.SequenceNode):
         return [_value(item) for item in node.value]

@@ -42,7 +42,7 @@ class Rounds:
 
     def begin(self) -> None:
         if self.ignores_job:
-            raise Unsupported("the job's rounds cannot replace this ServerApp's: state them by run_config=")
+            raise Unsupported("the job's rounds cannot replace this ServerApp's: set them by run_config=")
         self._close()
         self.round += 1
 

@@ -86,7 +86,7 @@ class Plan:
             least = strategy.min_available_nodes
         if max(cohort, least) > sites:
             raise _core.Error(
-                f"the strategy waits for {max(cohort, least)} sites, but there are {sites}: add sites, or state"
+                f"the strategy waits for {max(cohort, least)} sites, but there are {sites}: add sites, or set"
                 " round.cohort in the job"
             )
         return int(cohort)
@@ -261,13 +261,13 @@ def _obstacle(strategy: Any, job: Config) -> str | None:
         own = f" with its own {', '.join(overrides)}" if overrides else ""
         return (
             f"{_NO_CODE}, so it cannot run the strategy {kind.__name__}{own}: pass server=FedAvg() and"
-            " initial_parameters=, and state the algorithm in the job"
+            " initial_parameters=, and set the algorithm in the job"
         )
     if base not in _PLAIN:
         block, key, value = _COUNTERPARTS[base.__name__]
         if key not in job.get(block, {}):
             return (
-                f"{_NO_CODE}, so it cannot run Flower's {base.__name__}. To replace it by Tributary's, state"
+                f"{_NO_CODE}, so it cannot run Flower's {base.__name__}. To replace it by Tributary's, set"
                 f' "{block}": {{"{key}": "{value}"}} in the job, with its parameters'
             )
     return None

@@ -189,7 +189,7 @@ class Trainer:
         if sites is None and not (
             sites := sum(site["connected"] and not site["ejected"] for site in federation.sites())
         ):
-            raise _core.Error("no site is connected, so the job must say how many to wait for: state round.cohort")
+            raise _core.Error("no site is connected, so the job must say how many to wait for: set round.cohort")
         nodes = self._nodes(_job.positive("round.cohort", sites))
 
         def submit(plan: Plan) -> NoReturn:

@@ -77,7 +77,7 @@ class Quick(Case):
         self.assertEqual(said.getvalue(), "job j: waiting (waits for south)\njob j: running\n")
 
     def test_a_submission_whose_answer_is_lost_succeeds_unless_the_name_was_taken(self) -> None:
-        lost, taken = tributary.Error("no answer"), tributary.Error("this home already has a job j, running")
+        lost, taken = tributary.Error("no answer"), tributary.Error("this state directory already has a job j, running")
         lost.__cause__ = TimeoutError()
         federation = tributary.Federation("http://127.0.0.1")
         with mock.patch("time.sleep"), mock.patch.object(federation, "_ask") as ask:

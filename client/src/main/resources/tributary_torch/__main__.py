@@ -431,7 +431,7 @@ class Engine:
             except Cancelled:
                 self.site.say("cancelled", {})
             except OSError as error:
-                self.site.say("refused", {"reason": f"its files cannot be used ({os.strerror(error.errno or 0)}): check the disk of the site's home"})
+                self.site.say("refused", {"reason": f"its files cannot be used ({os.strerror(error.errno or 0)}): check the disk of the site's state directory"})
             except RuntimeError as error:
                 if not isinstance(error, torch.cuda.OutOfMemoryError):
                     raise

@@ -105,7 +105,7 @@ def model_class(config: Any, head: str, *, images: bool) -> Any:
         mappings = [auto.MODEL_FOR_SEQ_TO_SEQ_CAUSAL_LM_MAPPING]
     elif is_encoder(config):
         raise RefusedError(
-            f"{config.model_type} is an encoder, which writes no text: state data.classes or an objective, "
+            f"{config.model_type} is an encoder, which writes no text: set data.classes or an objective, "
             "or let `tributary job new` draft the job from labelled texts"
         )
     else:

@@ -37,7 +37,7 @@ def require_causal(forward: Forward) -> None:
     example = forward.invented(12)
     changed = {**example, "tokens": [*example["tokens"][:-1], example["tokens"][1]]}
     if not agrees(lambda: forward.logits([changed])[:-1], forward.logits([example])[:-1]):
-        raise RefusedError("the model sees later tokens, so it cannot learn to write: state data.classes or an objective")
+        raise RefusedError("the model sees later tokens, so it cannot learn to write: set data.classes or an objective")
 
 
 def size(config: Any, otherwise: int, *keys: str) -> int:

@@ -168,7 +168,7 @@ class Forward:
             return torch.as_tensor(last(vectors)).float()
 
         if not agrees(from_vectors, logits):
-            raise RefusedError("this model's logits are not those of its last layer, so its head cannot be solved: state local.head: trained")
+            raise RefusedError("this model's logits are not those of its last layer, so its head cannot be fitted from sums: set local.head: trained")
         return last
 
     def targets(self, examples: list[Json]) -> torch.Tensor:

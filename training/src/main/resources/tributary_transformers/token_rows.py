@@ -17,7 +17,7 @@ class TokenRows:
         embedding, head = model.get_input_embeddings(), model.get_output_embeddings()
         plain = isinstance(embedding, torch.nn.Embedding) and isinstance(head, torch.nn.Linear)
         if not plain or embedding.embedding_dim != head.in_features:
-            raise RefusedError("this architecture has no plain embedding and head: state model.tuning.tokens: []")
+            raise RefusedError("this architecture has no plain embedding and head: set model.tuning.tokens: []")
         self.model, self.ids = model, torch.tensor(ids, device=embedding.weight.device)
         self.layers = {EMBEDDING: embedding} if tied else {EMBEDDING: embedding, HEAD: head}
         self.changes = {name: torch.zeros(len(ids), head.in_features, device=self.ids.device) for name in self.layers}

@@ -54,7 +54,7 @@ public record HostNames(List<String> values) {
             Kind.USAGE,
             "host name \""
                 + OneLine.of(value)
-                + "\" is neither a DNS name nor an IP address: give the names sites will dial,"
+                + "\" is neither a DNS name nor an IP address: give the names sites will connect to,"
                 + " without a port");
       }
       distinct.add(name);

@@ -166,7 +166,7 @@ class BackupTest extends ExampleFederation {
       }
     }
     assertThat(run(3, BACKUP + "backup")).contains("is not overwritten");
-    assertThat(run(2, BACKUP + "coordinator-home/copy")).contains("inside the home");
+    assertThat(run(2, BACKUP + "coordinator-home/copy")).contains("inside the state directory");
     loseTheMachine();
     serve("elsewhere");
     assertThat(run(0, "certs list --dir ~elsewhere/pki"))

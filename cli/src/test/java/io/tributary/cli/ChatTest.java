@@ -141,7 +141,7 @@ class ChatTest extends ExampleFederation {
         TinyChatModel.TEMPLATE.replace("m.content", "m.content | wordwrap"));
     job("from: odd");
     assertThat(run(3, "client data --config ~north.yaml --job ~job.yaml"))
-        .contains("state model.chat-format");
+        .contains("set model.chat-format");
     job("from: odd, chat-format: chatml");
     assertThat(run(2, "client data --config ~north.yaml --job ~job.yaml"))
         .contains("no answer would end");

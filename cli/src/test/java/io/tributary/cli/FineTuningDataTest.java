@@ -102,7 +102,7 @@ class FineTuningDataTest {
     assertThat(work.run(0, SIMULATE + "whole-private")).doesNotContain("cut off");
     conversations("long ".repeat(420) + ",ok,true\n");
     job("from: tiny", "");
-    assertThat(work.run(0, SIMULATE + "real")).contains("state model.context-length: 4096", CUT);
+    assertThat(work.run(0, SIMULATE + "real")).contains("set model.context-length: 4096", CUT);
     assertThat(work.run(0, SIMULATE + "run --policy none"))
         .contains("model.context-length: 4096")
         .doesNotContain("cut off");

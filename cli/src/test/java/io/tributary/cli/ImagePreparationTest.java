@@ -135,7 +135,7 @@ class ImagePreparationTest {
             "evaluate --model ~run --data ~ct",
             "predict --model ~run --data ~ct")) {
       assertThat(here.run(0, command))
-          .containsPattern("stated.dcm.*it is blank: the stated window")
+          .containsPattern("stated.dcm.*it is blank: the given window")
           .doesNotContainPattern("own.dcm.*blank");
     }
   }

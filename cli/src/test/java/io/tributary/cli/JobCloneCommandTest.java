@@ -140,7 +140,7 @@ class JobCloneCommandTest {
     coordinator.run(JobSpec.fromYaml(JOB)).join();
     Ran taken = clone("first", "--name", "first");
     assertThat(taken.exitCode()).isEqualTo(3);
-    assertThat(taken.err()).contains("this home already has a job first");
+    assertThat(taken.err()).contains("this state directory already has a job first");
     Ran none = clone("nothing", "--name", "second");
     assertThat(none.exitCode()).isNotZero();
     assertThat(none.err()).contains("nothing").doesNotContain("\tat ");

@@ -51,7 +51,7 @@ class JobMethodTest {
   void theDefaultMethodHasNoWarning() throws IOException {
     assertThat(warnings(stated("", ""))).isEmpty();
     assertThat(JobMethod.name(job(stated("", ""))))
-        .contains("LoRA with a head that is solved as on pooled data");
+        .contains("LoRA with a head that is fitted as on pooled data");
   }
 
   @ParameterizedTest
@@ -73,7 +73,7 @@ class JobMethodTest {
     assertThat(warnings(stated(model, keys)))
         .singleElement()
         .asString()
-        .containsSubsequence("trained and not solved", "because", cause);
+        .containsSubsequence("trained and not fitted from sums", "because", cause);
   }
 
   @Test
@@ -128,8 +128,8 @@ class JobMethodTest {
     assertThat(JobSpec.fromYaml(yaml)).isEqualTo(job(stated));
     assertThat(yaml)
         .contains(
-            "seed: 7  # stated",
-            "batch-size: 8  # default under a solved head",
+            "seed: 7  # set in the file",
+            "batch-size: 8  # default under a head fitted from sums",
             "width: 16  # from the checkpoint",
             "cohort: 4  # default: all sites",
             "weight-decay: 0.01  # default\n");

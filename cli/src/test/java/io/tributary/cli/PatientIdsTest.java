@@ -174,6 +174,6 @@ class PatientIdsTest {
     assertThatThrownBy(() -> checkPrivately(secret, data)).hasMessageContaining("`person: COLUMN`");
     checkPrivately(secret, site("without", 0, 40, n -> ""));
     assertThat(warnings(JobSpec.fromYaml(yaml.formatted(0, ", patient-ids: false")), data))
-        .contains("state data.patient-ids: true");
+        .contains("set data.patient-ids: true");
   }
 }

@@ -169,7 +169,7 @@ class PrivateFineTuningTest {
                 "simulate --job ~head.yaml --data ~mislabelled --test ~classes/a.csv --out "
                     + out.resolve("run")))
         .contains(
-            "a frozen base with a head that is solved from noisy sums",
+            "a frozen base with a head that is fitted from noisy sums",
             "The interval includes the noise",
             "right for 150 of 150")
         // On a line of its own, since a terminal gets no notes.

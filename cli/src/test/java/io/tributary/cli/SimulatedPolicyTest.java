@@ -91,7 +91,7 @@ class SimulatedPolicyTest {
   void aJobThatNeedsSmallSitesFallsBackAsAtRealOnes() throws IOException {
     writeSite("south", 100, 25);
     assertThat(files.run(0, RUN))
-        .contains("in place of solving it", "exact sums: south, west.", "after 20 rounds");
+        .contains("in place of fitting it", "exact sums: south, west.", "after 20 rounds");
   }
 
   @Test
@@ -102,7 +102,7 @@ class SimulatedPolicyTest {
     assertThat(files.run(0, RUN))
         .contains(
             "alternative: Use differential privacy at epsilon 3",
-            "alternative: Go on without south. For that, state `sites: [\"north\"]`.");
+            "alternative: Go on without south. For that, set `sites: [\"north\"]`.");
   }
 
   @Test

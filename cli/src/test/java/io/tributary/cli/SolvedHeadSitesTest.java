@@ -69,7 +69,7 @@ class SolvedHeadSitesTest extends ExampleFederation {
     serve();
     start("north");
     startUntilFourthExchange("south", () -> run(0, "job submit --job ~job.yaml" + CONFIG));
-    assertThat(run(0, "job show a" + CONFIG)).contains("solving the head, exchange 4");
+    assertThat(run(0, "job show a" + CONFIG)).contains("fitting the head, exchange 4");
     coordinator.close();
     closeAll();
     assertThat(run(0, "coordinator backup --out ~backup" + CONFIG)).contains("after round 0.");
@@ -125,13 +125,13 @@ class SolvedHeadSitesTest extends ExampleFederation {
     assertThat(summary.heldOutLossFinal()).isLessThan(summary.heldOutLossInitial() / 2);
     assertSitesHave(summary.modelDigest(), 0);
     assertThat(run(0, "job show a" + CONFIG))
-        .contains("kept its best checkpoint: the solved head", "solving the head only, 2 sites")
+        .contains("kept its best checkpoint: the fitted head", "fitting the head only, 2 sites")
         .contains("These sites contributed");
     run(0, "job fetch a --out ~model" + CONFIG);
     run(0, "model export --model ~model --format safetensors --out ~export");
     assertThat(directory.resolve("export/README.md"))
         .content()
-        .contains("solving the head only", "The same data chose this checkpoint")
+        .contains("fitting the head only", "The same data chose this checkpoint")
         .doesNotContain("MISSING");
   }
 
@@ -191,7 +191,7 @@ class SolvedHeadSitesTest extends ExampleFederation {
     JsonNode result = here.json("simulate --job ~job.yaml --data ~sites --out ~run");
     assertThat(directory.resolve("run/coordinator/runs/a/rounds.jsonl"))
         .content()
-        .contains("the head was solved");
+        .contains("the head was fitted");
     assertThat(result.path("finalLoss").asDouble())
         .isLessThan(result.path("initialLoss").asDouble());
     if (task

@@ -39,9 +39,9 @@ class StatedKeysTest {
       " --set privacy.protect=record --set privacy.epsilon=8 --set privacy.delta=1.0e-5";
   private static final String CONFIG = " --config ~coordinator.yaml";
   private static final String WEAKER =
-      "trained and not solved, which is weaker at unequal sites, because the job states local.head";
+      "trained and not fitted from sums, which is weaker at unequal sites, because the job sets local.head";
   private static final String NOISY =
-      "method: a frozen base with a head that is solved from noisy sums";
+      "method: a frozen base with a head that is fitted from noisy sums";
 
   private Workspace here;
   private String draft;
@@ -80,7 +80,7 @@ class StatedKeysTest {
       Files.delete(here.directory().resolve("m/config.json"));
 
       assertThat(here.run(0, "job clone first --name second" + SET_PRIVATE + CONFIG))
-          .contains("solves the head on their vectors");
+          .contains("fits the head on their vectors");
       assertThat(server.jobs().spec("second").join()).isEqualTo(wanted);
       assertThat(here.run(2, "job clone first --name odd --set model.heads=2" + CONFIG))
           .contains("model.heads");
@@ -109,10 +109,10 @@ class StatedKeysTest {
 
       assertThat(
               here.run(0, "job clone first --name other --from-head --set dataset=next" + CONFIG))
-          .doesNotContain("weaker", "because the job states model.initial-weights");
+          .doesNotContain("weaker", "because the job sets model.initial-weights");
       assertThat(server.jobs().spec("other").join().local()).isEqualTo(same.local());
       assertThat(here.run(0, "job clone same --name noisy" + SET_PRIVATE + CONFIG))
-          .contains("solves the head")
+          .contains("fits the head")
           .doesNotContain("weaker", "keeps the defaults");
       assertThat(server.jobs().spec("noisy").join().local().batchSize()).isEqualTo(64);
     }

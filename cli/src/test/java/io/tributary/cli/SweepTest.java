@@ -209,15 +209,15 @@ class SweepTest {
         "{paper: P, files: {}, score: loss, seeds: 1, simulate: [--sites, 1], rows: [{name: a}]}";
     Map.of(
             "--trainer, touch, " + started,
-            "table.yaml states --trainer touch",
+            "table.yaml sets --trainer touch",
             "--network, RECIPE/all.csv",
-            "table.yaml states --network",
+            "table.yaml sets --network",
             "--out=RECIPE/written",
-            "table.yaml states --out",
+            "table.yaml sets --out",
             "--config, RECIPE/site.yaml, --data, RECIPE/q.sql",
-            "table.yaml states --config",
+            "table.yaml sets --config",
             "--test, DATA/q.SQL",
-            "table.yaml states --test",
+            "table.yaml sets --test",
             "partition, --data, RECIPE/q.sql",
             "partition is a command",
             "--partition, '@" + directory.resolve("words") + "'",
@@ -236,11 +236,11 @@ class SweepTest {
         .contains("--next-of " + directory.resolve("s") + " --trainer touch " + started);
     for (String own : List.of("", " --trainer touch ~/another")) {
       assertThat(run("simulate --next-of ~/s" + own).err())
-          .contains(".options states --trainer touch " + started);
+          .contains(".options sets --trainer touch " + started);
     }
     assertThat(started).doesNotExist();
     assertThat(run("simulate --next-of ~/s --trainer touch ~/started").err())
-        .doesNotContain("states");
+        .doesNotContain(".options sets");
     assertThat(started).exists();
   }
 

@@ -192,7 +192,7 @@ class TextTasksTest extends ExampleFederation {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a.conll | data: {classes: [PER, LOC]} | must state data.entities",
+        "a.conll | data: {classes: [PER, LOC]} | must set data.entities",
         "a.conll | objective: token-classification, data: {classes: [PER, LOC]} | lack the tag O",
         "a.conll | data: {entities: [LOC]} | They have PER",
         "a.conll | data: {entities: [B-PER]} | tags belong in data.classes",

@@ -108,7 +108,7 @@ class TwinAgentsTest {
           for (int attempt = 0; attempt < 2; attempt++) { // and not a word of the first
             assertThat(log.next())
                 .contains("ALREADY_CONNECTED: site north is connected from 127.0.0.1:")
-                .contains("with another home: stop the agent there", "trying again in ");
+                .contains("with another state directory: stop the agent there", "trying again in ");
           }
         }
         String line = log.next();

@@ -181,7 +181,7 @@ public final class ClientAgent implements AutoCloseable {
     if (!config.datasets().isEmpty() && !(trainer instanceof SiteTrainers)) {
       trainer.close();
       throw UserErrorException.usage(
-          "datasets is stated, but this program's own trainer could use another data set than a job names: leave datasets out, or open the site with SiteTrainers");
+          "datasets is set, but this program's own trainer could use another data set than a job names: leave datasets out, or open the site with SiteTrainers");
     }
     HomeLock home = HomeLock.acquire(config.homePath());
     try {
@@ -223,7 +223,8 @@ public final class ClientAgent implements AutoCloseable {
               page(config));
     } catch (IOException e) {
       throw failed(
-          "home %s cannot be written (%s): check its disk".formatted(home.home(), OneLine.of(e)),
+          "the state directory %s cannot be written (%s): check its disk"
+              .formatted(home.home(), OneLine.of(e)),
           e);
     }
   }

@@ -214,7 +214,7 @@ public record SiteConfig(
         Checks.range("coordinator.port", port, 1, MAX_PORT);
         if (httpsCa != null) {
           throw new IllegalArgumentException(
-              "coordinator.https-ca is stated without coordinator.url: leave it out");
+              "coordinator.https-ca is set without coordinator.url: leave it out");
         }
       } else if (host != null || port != null) {
         throw new IllegalArgumentException(
@@ -545,7 +545,7 @@ public record SiteConfig(
 
   private static void required(String key, Object value) {
     if (value == null || (value instanceof String text && text.isBlank())) {
-      throw new IllegalArgumentException(key + " is missing: the site's file must state it");
+      throw new IllegalArgumentException(key + " is missing: the site's file must set it");
     }
   }
 

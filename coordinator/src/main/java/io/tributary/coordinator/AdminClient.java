@@ -391,13 +391,13 @@ public final class AdminClient implements JobReader {
       }
     } catch (NoSuchFileException e) {
       throw failed(
-          ("no coordinator runs in home %s: start one in another terminal by `tributary coordinator"
+          ("no coordinator runs in state directory %s: start one in another terminal by `tributary coordinator"
                   + " start --config FILE`; without --job it stays when its jobs have ended")
               .formatted(home),
           e);
     } catch (IOException e) {
       throw failed(
-          "the coordinator of home "
+          "the coordinator of state directory "
               + home
               + " does not answer ("
               + OneLine.of(e)

@@ -338,11 +338,11 @@ public record CoordinatorConfig(
       if (encrypt && wrappingKey == null) {
         throw new IllegalArgumentException(
             "spool.encrypt is true but spool.wrapping-key is missing: make one with `tributary"
-                + " coordinator new-wrapping-key --out FILE` and state FILE");
+                + " coordinator new-wrapping-key --out FILE` and name FILE");
       }
       if (!encrypt && wrappingKey != null) {
         throw new IllegalArgumentException(
-            "spool.wrapping-key is stated but spool.encrypt is not true: state both or neither");
+            "spool.wrapping-key is set but spool.encrypt is not true: set both or neither");
       }
     }
   }
@@ -423,13 +423,13 @@ public record CoordinatorConfig(
     } catch (InvalidPathException e) {
       // Its own message would repeat the very characters that no path may have.
       throw new IllegalArgumentException(
-          key + " is not a path (" + e.getReason() + "): state one without that", e);
+          key + " is not a path (" + e.getReason() + "): give one without that", e);
     }
   }
 
   private static void required(String key, Object value) {
     if (value == null) {
-      throw new IllegalArgumentException(key + " is missing: the configuration must state it");
+      throw new IllegalArgumentException(key + " is missing: the configuration must set it");
     }
   }
 

@@ -239,7 +239,7 @@ public final class CoordinatorServer implements AutoCloseable {
       }
     }
     LOG.info(
-        "listening on port {}, admin API on loopback port {}, home {}",
+        "listening on port {}, admin API on loopback port {}, state directory {}",
         wire.port(),
         admin.port(),
         home.path());
@@ -300,7 +300,7 @@ public final class CoordinatorServer implements AutoCloseable {
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          "the coordinator cannot use its home " + config.home() + ": " + OneLine.of(e),
+          "the coordinator cannot use its state directory " + config.home() + ": " + OneLine.of(e),
           e);
     } catch (LedgerException e) {
       throw new UserErrorException(UserErrorException.Kind.FAILED, e.getMessage(), e);

@@ -87,7 +87,7 @@ public final class RestoreGuard {
   private static UserErrorException damaged(Path file, Exception cause) {
     return UserErrorException.refused(
         file
-            + " is damaged. Delete it: the sites then show again whether this home is an older backup",
+            + " is damaged. Delete it: the sites then show again whether this state directory is an older backup",
         cause);
   }
 
@@ -141,8 +141,8 @@ public final class RestoreGuard {
 
   private static UserErrorException refusal(String holder, Shown lost) {
     return UserErrorException.refused(
-        ("this home was restored from an older backup: %s holds %s of run %s, signed at %s, and the ledger lacks it."
-                + " The coordinator signs nothing more.\nPut the newest copy of the home back. If there is none, run"
+        ("this state directory was restored from an older backup: %s holds %s of run %s, signed at %s, and the ledger lacks it."
+                + " The coordinator signs nothing more.\nPut the newest copy of the state directory back. If there is none, run"
                 + " `tributary coordinator accept-restore --config FILE --resubmit` and start again: the unfinished jobs then go on as new ones. See docs/how-to/backups.md")
             .formatted(holder, lost.what(), lost.run(), lost.signedAt()));
   }
@@ -265,7 +265,7 @@ public final class RestoreGuard {
           .accept(clock.instant(), resubmit);
     } catch (IOException | LedgerException e) {
       throw UserErrorException.failed(
-          "the home %s cannot be written (%s): check its disk, and run this again"
+          "the state directory %s cannot be written (%s): check its disk, and run this again"
               .formatted(config.home(), OneLine.of(e)),
           e);
     }
@@ -317,6 +317,6 @@ public final class RestoreGuard {
 
   private static UserErrorException nothingToAccept() {
     return UserErrorException.refused(
-        "no site has shown that this home is an older backup, so nothing was changed: start the coordinator");
+        "no site has shown that this state directory is an older backup, so nothing was changed: start the coordinator");
   }
 }

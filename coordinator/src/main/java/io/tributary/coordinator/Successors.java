@@ -74,7 +74,7 @@ public final class Successors {
       if (stored.releasedRounds(run).filter(counted -> counted <= round).isPresent()) {
         stored.keepReleasedRounds(run, round + 1);
         LOG.warn(
-            "job={} had reached round {}, more than its restore allowed for: `tributary job show` states its successor's larger epsilon",
+            "job={} had reached round {}, more than its restore allowed for: `tributary job show` gives its successor's larger epsilon",
             run,
             round);
       }

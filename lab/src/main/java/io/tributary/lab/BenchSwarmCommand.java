@@ -89,7 +89,7 @@ final class BenchSwarmCommand extends Benchmark {
   @Option(
       names = "--directory",
       description =
-          "Where the coordinator's home is made, and deleted. Default: the temporary directory.")
+          "Where the coordinator's state directory is made, and deleted. Default: the temporary directory.")
   private Path directory;
 
   @Option(

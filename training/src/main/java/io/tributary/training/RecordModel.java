@@ -73,12 +73,12 @@ public interface RecordModel {
 
   /** What a noisy head reads of a row. */
   default HeadRecord headInputs(int row) {
-    throw new UnsupportedOperationException("this model has no head to solve");
+    throw new UnsupportedOperationException("this model has no head to fit");
   }
 
   /** What a noisy head's census learns without any record: see {@link ReferenceVectors}. */
   default double[] references(JobSpec job) {
-    throw new UnsupportedOperationException("this model has no head to solve");
+    throw new UnsupportedOperationException("this model has no head to fit");
   }
 
   /** Names the rows that are read next, which it may encode together. That changes no result. */

@@ -44,7 +44,7 @@ public final class PageCertificate {
     String algorithm = own.getPublicKey().getAlgorithm();
     if (!Set.of("RSA", "EC").contains(algorithm) || !CertificateRole.COORDINATOR.isAllowedBy(own)) {
       throw failed(
-          subject + " is of no use to browsers: state a TLS server's, with an RSA or ECDSA key");
+          subject + " is of no use to browsers: give a TLS server's, with an RSA or ECDSA key");
     }
     try {
       PeerIdentity.requireInDate(own, clock.instant());

@@ -44,7 +44,7 @@ abstract class AdmissionVerb extends AuthorityVerb {
                   + " is reached from this machine only; `certs issue --coordinator --host NAME`"
                   + " adds a name for others.");
     }
-    err().println("The site will dial " + route + "; --address names another.");
+    err().println("The site will connect to " + route + "; --address names another.");
     if (route.isIngress()) {
       err()
           .println(

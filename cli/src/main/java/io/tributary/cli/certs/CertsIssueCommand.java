@@ -115,7 +115,8 @@ final class CertsIssueCommand extends AuthorityVerb {
   public Integer call() {
     if (only && hosts == null) {
       throw new UserErrorException(
-          UserErrorException.Kind.USAGE, "--only goes with --host: name what sites will dial");
+          UserErrorException.Kind.USAGE,
+          "--only goes with --host: name what sites will connect to");
     }
     Require.that(
         studies == null || (owner.site == null && !owner.coordinator),

@@ -193,7 +193,7 @@ final class ClientCommand extends Noun {
     public Integer call() {
       Require.that(
           (offered == null) != (job == null),
-          "state either --job FILE, or a job that `tributary client jobs` shows");
+          "give either --job FILE, or a job that `tributary client jobs` shows");
       SiteConfig site = site();
       FileAtSite file = offered == null ? new FileAtSite(job, site) : null;
       JobSpec stated = file == null ? null : file.job();
@@ -421,7 +421,7 @@ final class ClientCommand extends Noun {
           spec == null || dataset == null || dataset.equals(spec.dataset()),
           "--dataset is "
               + dataset
-              + " but the job does not name it: state dataset in the job, or leave the option out");
+              + " but the job does not name it: set dataset in the job, or leave the option out");
       SiteConfig all = site();
       if (spec == null && dataset == null && !all.datasets().isEmpty()) {
         String choice = "--dataset chooses among " + String.join(", ", all.datasets().keySet());

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "accept-restore",
     description = {
-      "Resume work after a home was restored from an older backup.",
+      "Resume work after a state directory was restored from an older backup.",
       "It charges the private jobs since the backup to the privacy budget, and writes that into the audit. This cannot be undone. Stop the client first. See docs/how-to/backups.md."
     },
     footer = {"", "Example:", "  tributary client accept-restore --config site.yaml"})

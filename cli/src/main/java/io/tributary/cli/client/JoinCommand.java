@@ -72,7 +72,9 @@ public final class JoinCommand extends Verb {
           "A YAML file with the site's `trainers`, such as a Flower app. They need no --data.")
   private Path trainers;
 
-  @Option(names = "--dir", description = "Where key, client.yaml and state go. Default: site-NAME.")
+  @Option(
+      names = "--dir",
+      description = "Where key, client.yaml and the state directory go. Default: site-NAME.")
   private Path directory;
 
   @Option(

@@ -41,7 +41,7 @@ final class ReceiptsCommand extends Noun {
       } catch (IOException e) {
         throw new UserErrorException(
             UserErrorException.Kind.FAILED,
-            "the receipts or logs in this site's home cannot be read (%s): check its permissions;"
+            "the receipts or logs in this site's state directory cannot be read (%s): check its permissions;"
                     .formatted(OneLine.of(e))
                 + " nothing was changed",
             e);
@@ -129,7 +129,7 @@ final class ReceiptsCommand extends Noun {
   /** {@code client receipts list}. */
   @Command(
       name = "list",
-      description = "Print every receipt in this site's home, and check its signature.",
+      description = "Print every receipt in this site's state directory, and check its signature.",
       footer = {"", "Example:", "  tributary client receipts list --config site.yaml"})
   static final class ListAll extends Question {
     @Override

@@ -62,7 +62,7 @@ final class CoordinatorBackupCommand extends Verb {
             job -> text.printf("Job %s is unfinished, after round %s.%n", job.job(), job.round()));
     backup.notes().forEach(text::println);
     text.println(
-        "If this machine is lost, copy the directory to another one, give that the host name that the sites dial, and run in the copy:");
+        "If this machine is lost, copy the directory to another one, give that the host name that the sites connect to, and run in the copy:");
     text.printf(
         "  sha256sum --quiet -c %s%n  tributary coordinator start --config %s%n",
         CoordinatorBackup.CHECKSUMS, CoordinatorBackup.CONFIG);

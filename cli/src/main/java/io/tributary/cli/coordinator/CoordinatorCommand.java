@@ -228,8 +228,8 @@ final class CoordinatorCommand extends Noun {
       description = "Make the master key for encrypting the updates that are stored on disk.",
       footer = {
         "",
-        "Keep it on another disk than the home, and a copy of it: without it, updates that are",
-        "spooled encrypted when the coordinator stops are lost. State it in coordinator.yaml:",
+        "Keep it on another disk than the state directory, and a copy of it: without it, updates that are",
+        "spooled encrypted when the coordinator stops are lost. Set it in coordinator.yaml:",
         "  spool: {encrypt: true, wrapping-key: FILE}",
         "",
         "Example:",

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "accept-restore",
     description = {
-      "Resume work after a home was restored from an older backup.",
+      "Resume work after a state directory was restored from an older backup.",
       "It stops the jobs that were unfinished in the backup, and writes that into the audit. This cannot be undone. See docs/how-to/backups.md."
     },
     footer = {

@@ -291,7 +291,9 @@ public final class HeartsDemo extends Demo<HeartsDemo.Result> {
         .source()
         .read(0, row);
     double ill = new TableEngine(model, weights).predict(row)[1];
-    say("%nA new, invented patient, by the model in the home of %s:", HOSPITALS.get(1).site());
+    say(
+        "%nA new, invented patient, by the model in the state directory of %s:",
+        HOSPITALS.get(1).site());
     say(
         "  %s",
         IntStream.range(0, row.length)

@@ -330,7 +330,7 @@ final class DoctorCommand extends Verb {
       if (site.data() == null && site.trainers().isEmpty() && site.datasets().isEmpty()) {
         warnings.add(
             config
-                + " states no data, so only a Java program with its own trainer can start this site");
+                + " names no data, so only a Java program with its own trainer can start this site");
       }
       for (DataSource data :
           Stream.concat(

@@ -109,7 +109,7 @@ final class EvaluateCommand extends Verb {
       converter = ModelPath.class,
       paramLabel = "DIR",
       description =
-          "The model that the job's model.initial-weights names. It is used as the baseline. In a coordinator's home it is found without this.")
+          "The model that the job's model.initial-weights names. It is used as the baseline. In a coordinator's state directory it is found without this.")
   private @Nullable Path initialWeights;
 
   @Option(
@@ -300,7 +300,7 @@ final class EvaluateCommand extends Verb {
     AskedQuestions drawn = AskedQuestions.draw(asked, questions, answers);
     if (answers == null && drawn.questions().size() < drawn.total()) {
       warn(
-          "a random %d of %d answers are generated: for all, state --answers %2$d"
+          "a random %d of %d answers are generated: for all, give --answers %2$d"
               .formatted(drawn.questions().size(), drawn.total()));
     }
     answered = drawn.ask(asked, progress);

@@ -37,7 +37,7 @@ public final class ModelOrigin {
     Optional<JobSpec> inLedger = ModelHome.job(model);
     Require.that(
         inLedger.map(known -> known.model().personal()).isEmpty(),
-        "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's home");
+        "the job has model.personal, and the coordinator's model has these tensors untrained: take the model under finished/ in a site's state directory");
     this.job = inLedger.or(() -> FinishedJob.beside(model.path()));
     this.initial = initialWeights == null ? imported() : initialWeights;
     if (initialWeights != null) {

@@ -109,7 +109,7 @@ public final class DefaultCohort {
 
   private static int said(int sites, PrintWriter notes) {
     notes.printf(
-        "The job states no round.cohort, so it takes every site that accepts it. It plans for %d %s.%n",
+        "The job sets no round.cohort, so it takes every site that accepts it. It plans for %d %s.%n",
         sites, sites == 1 ? "site" : "sites");
     return sites;
   }

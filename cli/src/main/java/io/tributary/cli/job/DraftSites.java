@@ -78,7 +78,7 @@ final class DraftSites {
                     : column == null
                         ? ", one for each file"
                         : ", one for each value of " + OneLine.of(column))
-                + "; --sites states another number\n";
+                + "; --sites sets another number\n";
   }
 
   /** Completes a job whose text ends inside its analysis block. */

@@ -93,7 +93,7 @@ final class JobCommand extends Noun {
   /** {@code job list}. */
   @Command(
       name = "list",
-      description = "Show every job of the coordinator's home, oldest first.",
+      description = "Show every job of the coordinator's state directory, oldest first.",
       footer = {"", "Example:", "  tributary job list --config coordinator.yaml"})
   static final class ListAll extends JobQuestion {
     @Override

@@ -89,7 +89,7 @@ final class JobFetchCommand extends JobCommand.OneJob {
     if (job.round() == 0 && spec.rounds() > 0) {
       text.println(
           Trait.EXTRA_STEPS.holdsFor(spec) && !hasNoContributor(directory)
-              ? "warning: no round was completed, so only the head has changed, and it may be half solved."
+              ? "warning: no round was completed, so only the head has changed, and it may be half fitted."
               : "warning: no round was completed, so this job has not trained the model at all.");
       return;
     }
@@ -127,7 +127,8 @@ final class JobFetchCommand extends JobCommand.OneJob {
     }
     List<String> uses = NextSteps.afterSimulation(spec, directory);
     if (uses.isEmpty()) {
-      text.println("It lacks what each site keeps for itself: use finished/ in a site's home.");
+      text.println(
+          "It lacks what each site keeps for itself: use finished/ in a site's state directory.");
     }
     uses.forEach(text::println);
   }

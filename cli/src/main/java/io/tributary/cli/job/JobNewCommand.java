@@ -150,7 +150,7 @@ final class JobNewCommand extends Verb {
       names = "--set",
       paramLabel = "KEY=VALUE",
       description =
-          "State a key of the job, such as rounds=10; VALUE is YAML. May be repeated. Scripts should use this, and not edit the draft's text.")
+          "Set a key of the job, such as rounds=10; VALUE is YAML. May be repeated. Scripts should use this, and not edit the draft's text.")
   private Map<String, String> set = new LinkedHashMap<>();
 
   @Option(names = "--out", description = "The file to make; never overwritten. Default: print it.")
@@ -163,15 +163,14 @@ final class JobNewCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     Require.that(
-        (from == null) != (statistics == null),
-        "state either --from FILE or --from-statistics JOB");
+        (from == null) != (statistics == null), "give either --from FILE or --from-statistics JOB");
     boolean asksForTexts =
         textColumns != null || model != null || pairs || (objective != null && !isOfTable());
     analysis.check();
     if (analysis.method != null) {
       Require.that(
           from != null && !asksForTexts && objective == null,
-          "--analysis drafts from a table: state --from FILE, without the options for texts");
+          "--analysis drafts from a table: give --from FILE, without the options for texts");
       Table table = tables.read(from);
       return write(
           new AnalysisDraft(table, person(), rareInTable(), analysis.asked(), this::warn)

@@ -168,7 +168,7 @@ final class JobTexts {
         waits || status.phase() == null
             ? ""
             : status.headExchange() != null
-                ? " (solving the head, exchange " + status.headExchange() + ")"
+                ? " (fitting the head, exchange " + status.headExchange() + ")"
                 : " (" + status.phase() + ")",
         Durations.ofSeconds(status.seconds()));
     if (status.waiting() != null) {

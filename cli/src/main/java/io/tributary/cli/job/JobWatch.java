@@ -203,7 +203,7 @@ final class JobWatch {
         return job;
       }
       if (silence == null && homeIsEmpty.getAsBoolean()) {
-        silence = "no coordinator runs in its home";
+        silence = "no coordinator runs in its state directory";
       }
       if (silence == null) {
         heard = nanoTime.getAsLong();

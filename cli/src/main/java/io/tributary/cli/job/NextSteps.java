@@ -41,7 +41,8 @@ public final class NextSteps {
       out.println("The model is in " + shown(Path.of(summary.modelDirectory())));
     }
     if (summary.modelDirectory() != null && onlySitesCanUse(job)) {
-      out.println("It lacks what each site keeps for itself: use finished/ in a site's home.");
+      out.println(
+          "It lacks what each site keeps for itself: use finished/ in a site's state directory.");
     }
     out.println("What next:");
     String command = command();

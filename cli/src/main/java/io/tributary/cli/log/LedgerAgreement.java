@@ -147,7 +147,7 @@ public final class LedgerAgreement {
         Kind.FAILED,
         "run %s, round %s: the signed log holds, but the ledger's rows disagree with it: %s."
                 .formatted(run.runId(), round, what)
-            + " Nothing was changed: stop the coordinator, keep a copy of its home, and restore"
+            + " Nothing was changed: stop the coordinator, keep a copy of its state directory, and restore"
             + " the ledger from a backup");
   }
 }

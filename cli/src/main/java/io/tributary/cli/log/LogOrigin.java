@@ -43,7 +43,9 @@ public final class LogOrigin {
     @Option(names = "--config", description = "The coordinator's YAML file.")
     private Path config;
 
-    @Option(names = "--home", description = "A coordinator's home, or a copy of one. Needs --ca.")
+    @Option(
+        names = "--home",
+        description = "A coordinator's state directory, or a copy of one. Needs --ca.")
     private Path home;
 
     @Option(

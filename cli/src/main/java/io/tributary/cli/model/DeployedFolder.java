@@ -39,7 +39,7 @@ final class DeployedFolder {
     Require.that(
         !lacksPersonalTensors(model)
             && (table == null || table.features().stream().allMatch(each -> each.scale() == null)),
-        "the job has model.personal or scale: site, so only its sites have whole models: export the one under finished/ in a site's home");
+        "the job has model.personal or scale: site, so only its sites have whole models: export the one under finished/ in a site's state directory");
   }
 
   /** A flat import answers by the checkpoint inside it, which has its own history. */

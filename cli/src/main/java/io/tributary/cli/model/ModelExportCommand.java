@@ -218,7 +218,7 @@ final class ModelExportCommand extends Verb {
         new AskedModel(directory, description, () -> model.weights(description)))) {
       err()
           .println(
-              "warning: the job has model.personal, and the coordinator's model has these tensors untrained: export the one under finished/ in a site's home");
+              "warning: the job has model.personal, and the coordinator's model has these tensors untrained: export the one under finished/ in a site's state directory");
     }
     return report(named, modelfile, start);
   }

@@ -55,7 +55,7 @@ public final class ModelHome {
   public static void warnIfPersonal(JobSpec job, PrintWriter err) {
     if (job.model().personal() != null) {
       err.printf(
-          "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take a site's model, under finished/ in its home or in a simulation's --out%n",
+          "warning: job %s has model.personal, and the coordinator's model has these tensors untrained: take a site's model, under finished/ in its state directory or in a simulation's --out%n",
           job.name());
     }
   }

@@ -8,7 +8,7 @@ import picocli.CommandLine.ITypeConverter;
 public final class ModelPath implements ITypeConverter<Path> {
   /** For the option's help. */
   public static final String HELP =
-      "A model directory (runs/NAME/models in a coordinator's home, or one under finished/ in a site's), or the directory of `simulate --out`.";
+      "A model directory (runs/NAME/models in a coordinator's state directory, or one under finished/ in a site's), or the directory of `simulate --out`.";
 
   @Override
   public Path convert(String named) {

@@ -75,8 +75,7 @@ public abstract class CoordinatorQuestion extends Verb {
 
     public boolean isAsked(Path config) {
       Require.that(
-          (config == null) != (address == null),
-          "state either --config FILE or --coordinator HOST");
+          (config == null) != (address == null), "give either --config FILE or --coordinator HOST");
       Require.that(
           httpsCa == null || address != null, "--https-ca goes with --coordinator https://...");
       return address != null;

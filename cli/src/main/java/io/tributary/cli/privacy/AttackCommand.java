@@ -249,8 +249,8 @@ final class AttackCommand extends Verb {
         out()
             .println(
                 RoundProgram.of(ownJob).sends(Payload.NOISY_HEAD_SUMS)
-                    ? "Only updates were attacked. `tributary privacy audit` tests the noisy sums that solve this job's head."
-                    : "Only updates were attacked. The exact sums that solve this job's head were not, and can reveal more: see docs/design/solved-head.md.");
+                    ? "Only updates were attacked. `tributary privacy audit` tests the noisy sums that fit this job's head."
+                    : "Only updates were attacked. The exact sums that fit this job's head were not, and can reveal more: see docs/design/solved-head.md.");
       }
       if (leavesPoisoningOut) {
         out().println("Poisoning is left out, since it would fine-tune the model dozens of times.");
@@ -306,7 +306,7 @@ final class AttackCommand extends Verb {
         rules == null
             ? AggregationRules.names()
             : rules; // not before: a help text loads no library
-    Require.that(job == null || on == null, "state --job or --on, not both");
+    Require.that(job == null || on == null, "give --job or --on, not both");
     List<String> parts =
         Stream.concat(
                 Stream.of(Attack.Question.values()).map(Object::toString), Stream.of(POISONING))

@@ -79,7 +79,7 @@ public final class PrivacyCommand extends Noun {
               && (rate == null
                   ? records != null && batchSize != null
                   : records == null && batchSize == null),
-          "state --steps, and either --rate, or --records and --batch-size");
+          "give --steps, and either --rate, or --records and --batch-size");
       return Require.checked(() -> {
         Checks.range("--steps", steps, 1, LocalTraining.MAX_STEPS);
         Checks.range("--rounds", rounds, 1, JobSpec.MAX_ROUNDS);
@@ -129,7 +129,7 @@ public final class PrivacyCommand extends Noun {
     @Override
     public Integer call() {
       double rate = steps.rate();
-      Require.that((epsilon == null) != (steps.noise == null), "state either --noise or --epsilon");
+      Require.that((epsilon == null) != (steps.noise == null), "give either --noise or --epsilon");
       try {
         PrivacyRules.requireBounds(epsilon == null ? 1 : epsilon, delta, "");
       } catch (IllegalArgumentException e) {
@@ -205,7 +205,7 @@ public final class PrivacyCommand extends Noun {
       JobSpec stated = JobFiles.read(job);
       Require.that(
           stated.protectsRecords() && stated.rounds() > 0,
-          job + " has no epsilon to audit: state privacy.protect: record, and rounds");
+          job + " has no epsilon to audit: set privacy.protect: record, and rounds");
       EpsilonAudit.Result found = audited(stated);
       LiveLine.finish();
       int unused =
@@ -360,14 +360,14 @@ public final class PrivacyCommand extends Noun {
         err()
             .printf(
                 "This site has the log of run %s, but no record of work for it. That is normal"
-                    + " if it took no part. If it did, and its home was restored from a backup"
+                    + " if it took no part. If it did, and its state directory was restored from a backup"
                     + " since, enter the run by --add %1$s.%n",
                 run);
       }
       if (!account.lostRuns().isEmpty()) {
         err()
             .printf(
-                "WARNING: this home is an older backup, and lacks what was spent in %s. Run `client accept-restore`.%n",
+                "WARNING: this state directory is an older backup, and lacks what was spent in %s. Run `client accept-restore`.%n",
                 String.join(", ", account.lostRuns()));
       }
       if (statement.budget() != null && statement.spent() > statement.budget()) {

@@ -122,7 +122,7 @@ final class RecallCommand extends Verb {
   @Override
   public Integer call() throws IOException {
     Require.that(
-        (name == null) != (model == null), "state either a JOB with --config FILE, or --model DIR");
+        (name == null) != (model == null), "give either a JOB with --config FILE, or --model DIR");
     Require.that(
         data == null || unseen != null,
         "--unseen is missing: name texts like those of --data that the model never saw");

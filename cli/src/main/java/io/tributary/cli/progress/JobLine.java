@@ -152,7 +152,7 @@ public final class JobLine {
   public String text(JobStatus status) {
     String where =
         status.headExchange() != null
-            ? "solving the head, exchange " + status.headExchange()
+            ? "fitting the head, exchange " + status.headExchange()
             : status.roundsAtMost() != null
                 ? "round " + status.round() + " of at most " + status.rounds()
                 : status.round() == 0

@@ -51,7 +51,7 @@ public final class SiteLine {
             : connected + " of " + sites.size() + " sites connected; " + busiest.site() + ": ";
     String round =
         busiest.headExchange() > 0
-            ? "solving the head, exchange " + busiest.headExchange() + ", "
+            ? "fitting the head, exchange " + busiest.headExchange() + ", "
             : busiest.round() == 0 ? "initial model, " : "round " + busiest.round() + ", ";
     String left =
         busiest.total() == 0

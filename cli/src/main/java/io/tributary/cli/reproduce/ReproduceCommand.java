@@ -105,7 +105,7 @@ final class ReproduceCommand extends Verb {
               List.of(),
               directory.resolve(TABLE),
               words,
-              "Take it out. If you trust it, state it on the command line of `tributary sweep`");
+              "Take it out. If you trust it, give it on the command line of `tributary sweep`");
       settings.add(new Setting(row.name(), changes, words));
     }
     recipe.provide(data, folder.resolve("data"));

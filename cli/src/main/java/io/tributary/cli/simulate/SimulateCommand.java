@@ -292,9 +292,9 @@ public final class SimulateCommand extends Verb {
 
   @Override
   public Integer call() throws IOException {
-    Require.that((job == null) != (study == null), "state either --job FILE or --next-of FOLDER");
+    Require.that((job == null) != (study == null), "give either --job FILE or --next-of FOLDER");
     if (printConfig) {
-      Require.that(job != null, "--print-config prints one job: state --job FILE");
+      Require.that(job != null, "--print-config prints one job: give --job FILE");
       out().print(new ScenarioRun(scenario(), job, new RunPrinter(err(), err())).explained());
       out().flush();
       return 0;
@@ -376,7 +376,7 @@ public final class SimulateCommand extends Verb {
     for (List<String> option : command.and(more).needingConsent()) {
       Require.that(
           agreed.contains(option),
-          "%s states %s, but a file may state only %s, and no query. %s"
+          "%s sets %s, but a file may set only %s, and no query. %s"
               .formatted(file, String.join(" ", option), String.join(", ", FOR_FILES), advice));
     }
     return command;

@@ -40,7 +40,7 @@ final class SolveProgress {
       return Optional.empty();
     }
     return Optional.of(
-        "solving the head: "
+        "fitting the head: "
             + (encodes
                 ? "encoded "
                     + encoded

@@ -40,7 +40,9 @@ final class SiteCommand extends Noun {
       if (!Files.isDirectory(home)) {
         throw new UserErrorException(
             UserErrorException.Kind.FAILED,
-            "there is no coordinator's home " + home + " yet: start the coordinator first");
+            "there is no coordinator's state directory "
+                + home
+                + " yet: start the coordinator first");
       }
       HomeLock lock;
       try {

@@ -116,7 +116,8 @@ public final class PageWorker {
     } catch (UserErrorException e) {
       why = String.valueOf(e.getMessage());
     } catch (IOException e) {
-      why = "the coordinator's disk failed (" + OneLine.of(e) + "): make room in its home";
+      why =
+          "the coordinator's disk failed (" + OneLine.of(e) + "): make room in its state directory";
     } catch (RuntimeException e) {
       // Without its message: that may quote a tried text.
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);

@@ -113,7 +113,7 @@ public final class BudgetOverlap {
     return shared(own.persons(), other.persons(), "persons")
         .or(() -> shared(own.images(), other.images(), "images"))
         .map(some ->
-            "%s are also in %s, under another privacy budget, so they would give away the sum of both: state one budget for the whole site"
+            "%s are also in %s, under another privacy budget, so they would give away the sum of both: set one budget for the whole site"
                 .formatted(some, DatasetNames.keyOf(name)));
   }
 

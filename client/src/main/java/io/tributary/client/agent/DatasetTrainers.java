@@ -85,7 +85,7 @@ final class DatasetTrainers {
     if (config.data() == null && byProgram.isEmpty()) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
-          "data is missing: the site's file must state data or trainers, unless a Java program gives its own trainer by AgentOptions.with");
+          "data is missing: the site's file must set data or trainers, unless a Java program gives its own trainer by AgentOptions.with");
     }
     source = config.data();
     statistics = gated.on(config);
@@ -160,7 +160,7 @@ final class DatasetTrainers {
     if (job.compare() != null || !(job.modelConfig() instanceof ExternalConfig external)) {
       if (texts == null) {
         throw new TaskRefusedException(
-            "this site has no texts and no table: its own file states no data, so it takes jobs"
+            "this site has no texts and no table: its own file names no data, so it takes jobs"
                 + " with model.external alone");
       }
       engines.requireAble(job);

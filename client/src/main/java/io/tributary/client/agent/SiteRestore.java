@@ -63,7 +63,7 @@ public final class SiteRestore {
       }
       SpendFile.Lost lost = verified(releases);
       String finding =
-          "This home is an older backup, or a new one: the coordinator shows %d updates and %d evaluations of this site in run %s, and its spend file has fewer."
+          "This state directory is an older backup, or a new one: the coordinator shows %d updates and %d evaluations of this site in run %s, and its spend file has fewer."
               .formatted(lost.updates(), lost.evaluations(), run);
       if (!account.lostRuns().contains(run)) {
         audit.note("site " + setup.site(), "noticed-restore", "run", run, "reason", finding);
@@ -91,7 +91,7 @@ public final class SiteRestore {
       throw new ProtocolException("the releases of a private run do not hold: " + e.getMessage());
     } catch (IOException e) {
       LOG.error(
-          "site={} cannot write into its home ({}): {}",
+          "site={} cannot write into its state directory ({}): {}",
           setup.site(),
           OneLine.of(e),
           TaskRunner.MEND_DISK);

@@ -32,7 +32,7 @@ public record FrozenRows(long rows, Boolean masked, Integer sites, List<String> 
     }
     if (order.id().round() > 1) {
       throw new TaskRefusedException(
-          "this site has no record of its rows in round 1: restore analyses/ in its home");
+          "this site has no record of its rows in round 1: restore analyses/ in its state directory");
     }
     if (order.id().round() == 1) {
       DurableFiles.createOwnerOnlyDirectories(directory);
@@ -50,7 +50,10 @@ public record FrozenRows(long rows, Boolean masked, Integer sites, List<String> 
           Outbox.unsealed(BoundedFile.read(file, MAX_BYTES)), FrozenRows.class, file.toString());
     } catch (Outbox.DamagedException | UserErrorException e) {
       throw new TaskRefusedException(
-          "analyses/" + file.getFileName() + " in this site's home is damaged: restore it", e);
+          "analyses/"
+              + file.getFileName()
+              + " in this site's state directory is damaged: restore it",
+          e);
     }
   }
 }

@@ -96,7 +96,10 @@ record ReleaseFiles(Path directory) {
       return CODEC.decode(Outbox.unsealed(BoundedFile.read(file, MAX_BYTES)));
     } catch (Outbox.DamagedException e) {
       throw new TaskRefusedException(
-          "used-rows/" + file.getFileName() + " in this site's home is damaged: restore it", e);
+          "used-rows/"
+              + file.getFileName()
+              + " in this site's state directory is damaged: restore it",
+          e);
     } catch (IOException e) {
       throw unreadable(e);
     }
@@ -104,6 +107,6 @@ record ReleaseFiles(Path directory) {
 
   private static TaskRefusedException unreadable(IOException cause) {
     return new TaskRefusedException(
-        "used-rows/ in this site's home cannot be read: check its permissions", cause);
+        "used-rows/ in this site's state directory cannot be read: check its permissions", cause);
   }
 }

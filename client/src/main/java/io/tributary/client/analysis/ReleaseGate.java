@@ -212,7 +212,7 @@ public final class ReleaseGate {
     } catch (IOException e) {
       LOG.error("run={} cannot remember its rows: {}", run, e.toString());
       throw new TaskRefusedException(
-          "this site cannot write used-rows/ in its home: its log says why",
+          "this site cannot write used-rows/ in its state directory: its log says why",
           Outlook.PASSING.cause(e));
     }
   }

@@ -68,7 +68,7 @@ public final class ReleasePolicy {
     return lists(policy, method)
         ? Optional.empty()
         : Optional.of(
-            "a solved model takes the exact sums of a regression, and this site's policy.analyses does not list %s: state local.head: trained"
+            "a model fitted from sums takes the exact sums of a regression, and this site's policy.analyses does not list %s: set local.head: trained"
                 .formatted(method));
   }
 

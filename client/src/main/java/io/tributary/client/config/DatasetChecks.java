@@ -18,7 +18,7 @@ public final class DatasetChecks {
     sources.forEach((otherName, other) -> {
       if (!name.equals(otherName) && shareFiles(sources.get(name), other)) {
         throw UserErrorException.usage(
-            "%s: datasets.%s has a privacy budget of its own, but %s reads the same files: state one budget for the whole site"
+            "%s: datasets.%s has a privacy budget of its own, but %s reads the same files: set one budget for the whole site"
                 .formatted(file, name, DatasetNames.keyOf(otherName)));
       }
     });

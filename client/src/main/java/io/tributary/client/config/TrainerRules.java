@@ -79,7 +79,7 @@ public record TrainerRules(
   public TrainerRules {
     if (program == null || program.isBlank()) {
       throw new IllegalArgumentException(
-          "trainers: program is missing: name the file whose digest jobs state");
+          "trainers: program is missing: name the file whose digest jobs give");
     }
     if (kind == null) {
       throw new IllegalArgumentException(
@@ -106,7 +106,7 @@ public record TrainerRules(
   private static void refuse(Kind kind, String key, Object value) {
     if (value != null) {
       throw new IllegalArgumentException(
-          "trainers: " + key + " is stated but a " + kind + " has none: leave it out");
+          "trainers: " + key + " is set but a " + kind + " has none: leave it out");
     }
   }
 

@@ -36,7 +36,7 @@ public final class TrainingChoices {
     if (range == null) {
       throw new TaskRefusedException(
           ("this site's training.steps is %s but the job has no local.site-steps: the site must"
-                  + " remove training.steps, or the job must state the range within which sites may"
+                  + " remove training.steps, or the job must set the range within which sites may"
                   + " choose")
               .formatted(training.steps()),
           Outlook.UNSUITED.cause(null));

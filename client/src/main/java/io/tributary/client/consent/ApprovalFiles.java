@@ -162,9 +162,9 @@ public final class ApprovalFiles {
               .formatted(
                   job.name(),
                   Objects.toString(submitter(digest), "not known"),
-                  OneLine.of(Objects.toString(job.purpose(), "not stated"), MAX_PURPOSE_IN_EVENT),
+                  OneLine.of(Objects.toString(job.purpose(), "not given"), MAX_PURPOSE_IN_EVENT),
                   OneLine.of(
-                      Objects.toString(job.reference(), "not stated"), MAX_REFERENCE_IN_EVENT),
+                      Objects.toString(job.reference(), "not given"), MAX_REFERENCE_IN_EVENT),
                   digest.substring(0, SHORT_DIGITS)));
     }
   }

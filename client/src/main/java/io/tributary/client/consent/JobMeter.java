@@ -93,7 +93,7 @@ public final class JobMeter {
       long exchanges = Objects.requireNonNullElse(before.exchanges(), 0L);
       if (sums && exchanges >= maxExchanges(order.terms().job(), policy)) {
         throw new TaskRefusedException(
-            "the job has used up the " + exchanges + " exchanges that may solve its head",
+            "the job has used up the " + exchanges + " exchanges that may fit its head",
             Outlook.LASTING.cause(null));
       }
       PolicyChecks.objectionToUpdates(policy, order.terms().job(), updates)

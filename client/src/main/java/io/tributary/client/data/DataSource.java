@@ -434,7 +434,7 @@ public record DataSource(
       refuseUnused("labels", labels, format, "folders, csv and json-lines");
     } else if (text != null && labels != null && label == null && format != DataFormat.CONLL) {
       throw new IllegalArgumentException(
-          "data.labels is stated but data.label is not: name the column with the label");
+          "data.labels is set but data.label is not: name the column with the label");
     }
   }
 
@@ -447,7 +447,7 @@ public record DataSource(
               + value
               + " but data.format is "
               + format
-              + ", which does not use it: leave it out, or state data.format ("
+              + ", which does not use it: leave it out, or set data.format ("
               + users
               + ")");
     }

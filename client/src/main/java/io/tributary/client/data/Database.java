@@ -32,11 +32,11 @@ public record Database(
   public Database {
     if (url == null || !url.startsWith("jdbc:") || SECRET.matcher(url).find()) {
       throw new IllegalArgumentException(
-          "data.database.url must begin with jdbc: and hold no password: state that by password-file or password-env");
+          "data.database.url must begin with jdbc: and hold no password: give that by password-file or password-env");
     }
     if (passwordFile != null && passwordEnv != null) {
       throw new IllegalArgumentException(
-          "data.database has password-file and password-env: state one of them");
+          "data.database has password-file and password-env: set one of them");
     }
     timeoutSeconds = timeoutSeconds == null ? 300 : timeoutSeconds;
     Checks.range("data.database.timeout-seconds", timeoutSeconds, 1, 36_000);

@@ -18,7 +18,7 @@ public record Markup(int firstLength, Kind kind, List<Span> spans) {
 
   /** Why such texts cannot serve a classifier; goes on from "has". */
   public static final String NO_CLASSES =
-      "tags, spans or lists of labels, but a classifier takes one label for a text: the job must state data.entities, or objective: token-classification or multi-label";
+      "tags, spans or lists of labels, but a classifier takes one label for a text: the job must set data.entities, or objective: token-classification or multi-label";
 
   /** What the spans are. */
   public enum Kind {

@@ -57,7 +57,7 @@ public final class AnalysisDraft {
         && table.names().stream()
             .allMatch(name -> Words.isMissing(name) || Numeral.of(name).isNumber())) {
       throw columns.refused(
-          "has only numbers in its first row: add a row of names, or name the columns in a site's file (data.header: false, and data.columns) and state it by --config");
+          "has only numbers in its first row: add a row of names, or name the columns in a site's file (data.header: false, and data.columns) and name it by --config");
     }
     this.unused =
         new ArrayList<>(IntStream.range(0, table.names().size()).mapToObj(columns::at).toList());
@@ -330,7 +330,7 @@ public final class AnalysisDraft {
     }
     if (!isBinary(column)) {
       throw columns.refused(
-          "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or state --missing-values%s"
+          "has %s different values in %s, but the %s of %s has two: name another --label, recode it, or give --missing-values%s"
               .formatted(
                   Math.max(column.distinctNumbers(), column.values().size()),
                   column.name(),

@@ -58,7 +58,7 @@ final class DraftColumns {
               DataProblem.Severity.WARNING,
               table.file(rows).toString(),
               table.line(rows),
-              "the last row seems to hold totals, and sets no range: to keep it out of training, state data.footer-rows (--footer-rows)"));
+              "the last row seems to hold totals, and sets no range: to keep it out of training, set data.footer-rows (--footer-rows)"));
     }
     names = Vocabulary.ofNames(table.names().stream().map(Words::tidy).toList());
   }

@@ -67,7 +67,7 @@ record EventChoice(List<String> levels, Optional<String> remark) {
         levels,
         Optional.of(
             start
-                + "the event is %s = %s%s; if not, swap its values, or state --event"
+                + "the event is %s = %s%s; if not, swap its values, or give --event"
                     .formatted(name, levels.get(1), order.reason().clause)));
   }
 

@@ -230,7 +230,7 @@ final class TableDraft {
     if (drafted.isConstant()) {
       columns.tell(
           column.name()
-              + " varies in only a few persons, so its knots are made up: state some that fit all sites");
+              + " varies in only a few persons, so its knots are made up: set some that fit all sites");
     }
     return ", " + drafted.feature(table.names().size()) + (logTails ? ", tails: log}" : "}");
   }

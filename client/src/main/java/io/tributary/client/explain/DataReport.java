@@ -109,7 +109,7 @@ public record DataReport(
     if (site.data() == null) {
       throw new UserErrorException(
           UserErrorException.Kind.USAGE,
-          "the site's file states no data: there is nothing to report on; what its trainers read"
+          "the site's file names no data: there is nothing to report on; what its trainers read"
               + " for themselves, only they know");
     }
     DataLimits limits = DataLimits.standard();

@@ -41,7 +41,7 @@ final class HeadSumsReview {
             ? "This site clips each record's part of them, whatever the coordinator sends, and the job's epsilon covers them."
             : Trait.POOLED_CELLS.holdsFor(job)
                 ? NO_NOISE
-                    + " This site's sums may be of single persons, so only the masks hide them. They hide nothing of which the other sites' part is known, such as a value that only this site has. The coordinator is trusted to say which classes and values %d persons have in all, and the others are merged. Cross tables are not checked. Two solves, one with and one without this site, show its exact sums. The second waits for the other sites' stewards, unless all require nothing. An outdated site in the same job can let this site's counts show."
+                    + " This site's sums may be of single persons, so only the masks hide them. They hide nothing of which the other sites' part is known, such as a value that only this site has. The coordinator is trusted to say which classes and values %d persons have in all, and the others are merged. Cross tables are not checked. Two such jobs, one with and one without this site, show its exact sums. The second waits for the other sites' stewards, unless all require nothing. An outdated site in the same job can let this site's counts show."
                         .formatted(job.privacy().leastCell())
                 : job.data().features() != null
                     ? NO_NOISE

@@ -52,10 +52,10 @@ public final class ReviewOpening {
         submittedBy == null
             ? "Not known: no coordinator has said who submitted this job."
             : submittedBy + ", according to the coordinator");
-    facts.put("Purpose", Objects.toString(job.purpose(), "The job states no purpose."));
+    facts.put("Purpose", Objects.toString(job.purpose(), "The job gives no purpose."));
     facts.put(
         "Reference",
-        Objects.toString(job.reference(), "The job states no reference, such as an ethics vote."));
+        Objects.toString(job.reference(), "The job gives no reference, such as an ethics vote."));
     facts.put(
         "Data set",
         Objects.toString(

@@ -130,6 +130,7 @@ public final class RepeatQuestions {
 
   private UserErrorException unusable(IOException cause) {
     LoggerFactory.getLogger(RepeatQuestions.class).error("{}: {}", directory, OneLine.of(cause));
-    return UserErrorException.failed("jobs/ in this site's home cannot be written", cause);
+    return UserErrorException.failed(
+        "jobs/ in this site's state directory cannot be written", cause);
   }
 }

@@ -90,7 +90,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
       home.prepare(path);
       return home;
     } catch (IOException e) {
-      throw unusable("home " + path + " cannot be prepared", e);
+      throw unusable("the state directory " + path + " cannot be prepared", e);
     }
   }
 
@@ -244,7 +244,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     if (training.threads() != null && training.threads() != kept) {
       throw new UserErrorException(
           Kind.REFUSED,
-          ("training.threads is %s but home %s was made with %s. Another count changes floating-point rounding: state %3$s or leave it out. Between two jobs you may write the new"
+          ("training.threads is %s but state directory %s was made with %s. Another count changes floating-point rounding: set %3$s or leave it out. Between two jobs you may write the new"
                   + " number into both lines of %s")
               .formatted(training.threads(), home, kept, home.resolve(THREADS)));
     }
@@ -277,7 +277,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
           ("%s is damaged (%s): it must hold the number of threads that this site trains with in"
                   + " two equal lines. Another count changes floating-point rounding. Write the number of its"
                   + " last start into both (threads=N in the client's log), or between two jobs any"
-                  + " number. Do not delete the file: a home without it trains with one thread")
+                  + " number. Do not delete the file: a state directory without it trains with one thread")
               .formatted(file, e.getMessage()),
           e);
     }
@@ -296,7 +296,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
           || Files.readString(home.resolve(LAYOUT), StandardCharsets.ISO_8859_1)
               .equals(OLDER_LAYOUT);
     } catch (IOException e) {
-      throw unusable("home " + home + " cannot be read", e);
+      throw unusable("the state directory " + home + " cannot be read", e);
     }
   }
 
@@ -319,18 +319,18 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
           Kind.REFUSED,
           layout
               + " is damaged, or not a site's: no version of Tributary writes what it says. If this"
-              + " is the site's home, delete this one file and start again: it is made anew, and"
+              + " is the site's state directory, delete this one file and start again: it is made anew, and"
               + " the waiting update, receipts and logs stay as they are. Nothing was changed");
     }
     if (found.length() > LAYOUT_VERSION.length() || found.compareTo(LAYOUT_VERSION) > 0) {
       throw new UserErrorException(
           Kind.REFUSED,
-          "home %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
+          "the state directory %s has layout %s, newer than this program's %s: use the newer program that wrote it. Nothing was changed"
               .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
     } else if (found.compareTo(OLDER_LAYOUT) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,
-          ("home %s has layout %s but this program writes %s: choose another directory for home;"
+          ("the state directory %s has layout %s but this program writes %s: choose another `home`;"
                   + " nothing in this one was changed")
               .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
     } else if (!found.equals(LAYOUT_VERSION)) {

@@ -372,7 +372,7 @@ public final class SpendFile {
       return secret.clone();
     } catch (IOException | Outbox.DamagedException | RuntimeException e) {
       throw refused(
-          "%s %s, so this site does not know what it has given away. Restore all of %s from the newest backup, or take a new home; the coordinator then shows what is lacking. Enter other uses by `tributary client budget --add`. Nothing was deleted"
+          "%s %s, so this site does not know what it has given away. Restore all of %s from the newest backup, or take a new state directory; the coordinator then shows what is lacking. Enter other uses by `tributary client budget --add`. Nothing was deleted"
               .formatted(
                   reading,
                   e instanceof NoSuchFileException

@@ -130,12 +130,12 @@ final class JoinChecks {
           .ifPresent(found ->
               listener.found(
                   "columns",
-                  "taken as a table: for a job on its images, join with --image %s, or state data.image, data.label and data.person in client.yaml"
+                  "taken as a table: for a job on its images, join with --image %s, or set data.image, data.label and data.person in client.yaml"
                       .formatted(OneLine.of(found.image()))));
       if (table.columns().stream().anyMatch(column -> column.name().equals(TextColumns.TEXT))) {
         listener.found(
             "columns",
-            "taken as a table: for a job on texts, state data.text and data.label in client.yaml");
+            "taken as a table: for a job on texts, set data.text and data.label in client.yaml");
       }
       return;
     }

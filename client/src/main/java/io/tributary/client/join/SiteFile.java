@@ -121,7 +121,7 @@ final class SiteFile {
                       found.image(),
                       found.label(),
                       found.person() == null
-                          ? "no data.person; state it if a column names the patients"
+                          ? "no data.person; set it if a column names the patients"
                           : "data.person: " + found.person()),
               Integer.MAX_VALUE));
       return found;

@@ -160,7 +160,7 @@ public final class SitePage implements PageServer.Subject {
           case WAITING -> "Connected, waits for a task";
           default ->
               (status.headExchange() > 0
-                      ? "Solving the head, exchange " + status.headExchange()
+                      ? "Fitting the head, exchange " + status.headExchange()
                       : "Round " + status.round())
                   + ", "
                   + status.doing().name().toLowerCase(Locale.ROOT);

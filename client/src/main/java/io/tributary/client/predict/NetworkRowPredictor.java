@@ -33,7 +33,7 @@ public final class NetworkRowPredictor extends RowPredictor {
     Require.that(
         features.stream().allMatch(feature -> feature.scale() == null),
         model.path()
-            + " has columns with scale: site, and only a site knows its scaling: take the model under finished/ in that site's home");
+            + " has columns with scale: site, and only a site knows its scaling: take the model under finished/ in that site's state directory");
     this.outputs = outputs;
     this.engine = new TableEngine(model.description().table(), model.weights().get());
   }

@@ -259,7 +259,7 @@ public final class SpendAccount {
   private void requireNothingLost() {
     if (!lostRuns().isEmpty()) {
       throw refused(
-          "this site's home was restored from an older backup, so its privacy budget is not known: stop its client, and run `tributary client accept-restore` there");
+          "this site's state directory was restored from an older backup, so its privacy budget is not known: stop its client, and run `tributary client accept-restore` there");
     }
   }
 
@@ -421,7 +421,7 @@ public final class SpendAccount {
           "the rest of the job does not fit this site's privacy budget, which now counts the noise that 0.3.0 shared without trust: raise the budget, or stop the job");
     } else if (plan.sums() != null) { // a head that is half solved is not worth its budget
       throw refused(
-          "this site's privacy budget would be spent before the head is solved: lower the job's privacy.epsilon, or stop a job that has reserved it");
+          "this site's privacy budget would be spent before the head is fitted: lower the job's privacy.epsilon, or stop a job that has reserved it");
     }
     int more =
         IntStream.range(1, toCome)
@@ -433,7 +433,7 @@ public final class SpendAccount {
             .formatted(
                 roundsBehind + more,
                 plan.rounds(),
-                more > 1 ? ", or the site states privacy.partial: true" : ""));
+                more > 1 ? ", or the site sets privacy.partial: true" : ""));
   }
 
   /** Whether the budget has room for a run at this cost, beside all others. */
@@ -538,7 +538,7 @@ public final class SpendAccount {
       if (file != null) {
         LOG.warn(
             "run={} {} rounds have an update of this site that its spend file lacks: they are"
-                + " charged now. If this home is a restored backup, see docs/how-to/backups.md",
+                + " charged now. If this state directory is a restored backup, see docs/how-to/backups.md",
             task.runId(),
             lacking);
       }

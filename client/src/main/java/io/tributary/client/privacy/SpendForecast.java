@@ -115,7 +115,7 @@ record SpendForecast(
     lines.add(
         terms.data().records().arePersons()
             ? "A record is a person, with all of that person's rows."
-            : "A record is ONE row or text. If a person has several, state data.person in the"
+            : "A record is ONE row or text. If a person has several, set data.person in the"
                 + " site's file.");
     if (Exchanges.shareNoiseSafely(job)) {
       double own = plan.sums() == null ? plan.ownSigma() : plan.sums().ownSigma();
@@ -150,7 +150,7 @@ record SpendForecast(
       lines.add(
           String.format(
               Locale.ROOT,
-              "To enter the cost of all its exchanges in another home, give `client budget --add` these: --rate 1 --steps %d --noise %.2f",
+              "To enter the cost of all its exchanges in another state directory, give `client budget --add` these: --rate 1 --steps %d --noise %.2f",
               plan.sums().schedule().unitsIn(plan.length()),
               plan.sums().sigma()));
     }

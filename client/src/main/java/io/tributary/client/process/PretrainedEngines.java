@@ -89,12 +89,12 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
   public static void requireEngine(EngineRules rules, ModelConfig model) {
     if (rules.kind() == EngineRules.Kind.DL4J && Architecture.of(model).isPresent()) {
       throw new TaskRefusedException(
-          "this model of model_type %s needs the PyTorch engine: this site must run `%s` and state engine: {kind: pytorch, python: PATH} in its file"
+          "this model of model_type %s needs the PyTorch engine: this site must run `%s` and set engine: {kind: pytorch, python: PATH} in its file"
               .formatted(model.base().architecture().type(), TorchRuntime.INSTALL));
     }
     if (rules.kind() == EngineRules.Kind.DL4J && TuningRules.quantizesBase(model)) {
       throw new TaskRefusedException(
-          "model.tuning.quantization needs the PyTorch engine: this site must run `%s bitsandbytes` and state engine: {kind: pytorch, python: PATH} in its file"
+          "model.tuning.quantization needs the PyTorch engine: this site must run `%s bitsandbytes` and set engine: {kind: pytorch, python: PATH} in its file"
               .formatted(TorchRuntime.INSTALL));
     }
   }

@@ -242,7 +242,7 @@ public final class TorchTrainer implements LocalTrainer {
     String missing = rules.kind() == EngineRules.Kind.PYTORCH && needsEngine ? missing(job) : null;
     if (missing != null) {
       throw new TaskRefusedException(
-          ("this site has engine: pytorch, which lacks %s. The site must state engine: auto or"
+          ("this site has engine: pytorch, which lacks %s. The site must set engine: auto or"
                   + " engine: dl4j for this job")
               .formatted(missing));
     }

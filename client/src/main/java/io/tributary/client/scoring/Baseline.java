@@ -73,7 +73,7 @@ public final class Baseline {
         "the job has rounds: 0 and trains nothing to compare: `tributary evaluate` scores a model");
     Require.that(
         job.data().heldOutShare() > 0,
-        "data.held-out-share is 0, but a comparison needs validation records: state 0.01 to 0.5");
+        "data.held-out-share is 0, but a comparison needs validation records: set 0.01 to 0.5");
   }
 
   /**

@@ -148,7 +148,7 @@ final class BaselineTraining {
                       layer.with(weights, head),
                       census,
                       1,
-                      (done, total) -> progress.at("solving the head", 0, 0));
+                      (done, total) -> progress.at("fitting the head", 0, 0));
               return HeadSums.read(layer.shape(), census, sums);
             });
     return layer.with(weights, solved);

@@ -259,7 +259,8 @@ public record ModelComparison(
       lines.add("Only the federation used your server step.");
     }
     if (Trait.SINGLE_PASS.holdsFor(job)) {
-      lines.add("Each baseline was solved, with a ridge that its own validation records chose.");
+      lines.add(
+          "Each baseline was fitted from sums, with a ridge that its own validation records chose.");
       return lines;
     }
     lines.add(

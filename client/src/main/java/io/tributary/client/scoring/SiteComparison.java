@@ -94,7 +94,7 @@ public final class SiteComparison {
     DataSource source =
         Require.stated(
             site.offeredDatasets().sourceFor(job).orElse(null),
-            "the site's file no longer states %s, which the job trained on: state it again"
+            "the site's file no longer names %s, which the job trained on: name it again"
                 .formatted(job.dataset() == null ? "data" : "datasets." + job.dataset()));
     SiteData data = SiteData.read(source, site.tokenizerPath());
     for (Path file : filesAndFolders(Path.of(source.path()))) {

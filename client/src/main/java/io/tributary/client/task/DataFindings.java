@@ -80,7 +80,7 @@ public final class DataFindings {
     if (records.copies() > 0) {
       findings.add(
           DataProblems.warning(
-              "%d of %d records are copies of others, and each is protected by itself: if they are one person's, state data.person"
+              "%d of %d records are copies of others, and each is protected by itself: if they are one person's, set data.person"
                   .formatted(records.copies(), records.count())));
     }
     if (records.nameless() > 0) {

@@ -181,7 +181,7 @@ public record UpdateTerms(JobSpec job, LocalPlan plan, int chunkBytes, PrivateTe
       if (!(Math.abs(value) <= maxAbs)) {
         throw new TaskRefusedException(
             ("a value of the update is beyond update.max-abs %s: training diverged, lower"
-                    + " local.learning-rate or state update.clipping-norm; if such steps are meant, raise update.max-abs")
+                    + " local.learning-rate or set update.clipping-norm; if such steps are meant, raise update.max-abs")
                 .formatted(maxAbs));
       }
     }

@@ -96,7 +96,7 @@ public interface LocalTrainer extends AutoCloseable {
    */
   default long[] headSums(EvaluationTask task, boolean census, TaskControl control) {
     throw new TaskRefusedException(
-        "this site's trainer cannot solve a head: state local.head: trained");
+        "this site's trainer cannot fit a head from sums: set local.head: trained");
   }
 
   /**

@@ -163,8 +163,8 @@ class AnalysisRulesTest {
       delimiter = '|',
       value = {
         "| round: {cohort: 3, quorum: 2} | every site",
-        "| round: {cohort: 3}, rounds: 5 | rounds is stated",
-        "| round: {cohort: 3}, model: {preset: mlp} | model is stated",
+        "| round: {cohort: 3}, rounds: 5 | rounds is set",
+        "| round: {cohort: 3}, model: {preset: mlp} | model is set",
         "interactions: [[age, cost]] | round: {cohort: 3} | two of the covariates",
         "interactions: [[age, arm], [arm, age]] | round: {cohort: 3} | each pair once",
         "ties: efron | round: {cohort: 3} | does not use it",

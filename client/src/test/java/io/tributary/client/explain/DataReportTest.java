@@ -181,7 +181,7 @@ final class DataReportTest {
                 SITE + "trainers: [{program: program.bin, kind: process, command: [x]}]\n"));
     assertThatThrownBy(() -> DataReport.of(trainersAlone, null))
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("states no data");
+        .hasMessageContaining("names no data");
     SiteConfig nowhere = site("nowhere");
     assertThatThrownBy(() -> DataReport.of(nowhere, null))
         .isInstanceOf(UserErrorException.class)

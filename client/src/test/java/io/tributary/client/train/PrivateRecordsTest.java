@@ -299,7 +299,7 @@ class PrivateRecordsTest {
             job(LOGISTIC)
                 .withLocal(
                     LocalTraining.builder().learningRate(0.1).batchSize(4).epochs(1).build()))
-        .hasMessageContaining("state local.steps");
+        .hasMessageContaining("set local.steps");
   }
 
   @Test

@@ -104,7 +104,7 @@ public final class Accounts {
 
   private UserErrorException unusable(IOException e) {
     return UserErrorException.failed(
-        "%s cannot be written (%s): ask as the home's user, and check its disk"
+        "%s cannot be written (%s): ask as the state directory's user, and check its disk"
             .formatted(directory, OneLine.of(e)),
         e);
   }

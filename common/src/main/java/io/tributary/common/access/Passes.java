@@ -232,7 +232,7 @@ public final class Passes {
                 .orElseThrow(() ->
                     new NotSignedInException(
                         null,
-                        "sign in by a link, or send the bearer token in the home's admin-token file; to read, that in view-token"));
+                        "sign in by a link, or send the bearer token in the state directory's admin-token file; to read, that in view-token"));
     if (signIns.hasEnded(claim)) {
       throw ended(claim);
     }

@@ -192,7 +192,7 @@ public final class SignIns {
 
   private static UserErrorException unusable(Path directory, IOException e) {
     return UserErrorException.failed(
-        "%s cannot be used (%s): check the home's owner and its disk"
+        "%s cannot be used (%s): check the state directory's owner and its disk"
             .formatted(directory, OneLine.of(e)),
         e);
   }

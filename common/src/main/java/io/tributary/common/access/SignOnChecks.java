@@ -55,7 +55,7 @@ public final class SignOnChecks {
       SignOnConfig config, int port, @Nullable HttpsConfig https) {
     if (config.url() == null && https == null && port == 0) {
       throw new IllegalArgumentException(
-          "admin.sign-on needs a fixed address to which the provider sends people back: state admin.https, or an admin.port other than 0");
+          "admin.sign-on needs a fixed address to which the provider sends people back: set admin.https, or an admin.port other than 0");
     }
   }
 

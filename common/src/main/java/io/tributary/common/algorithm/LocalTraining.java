@@ -129,7 +129,7 @@ public record LocalTraining(
     Checks.range("local.batch-size", batchSize, 1, 4_096);
     if ((epochs == null) == (steps == null)) {
       throw new IllegalArgumentException(
-          "local.epochs is %s and local.steps is %s: state exactly one of them"
+          "local.epochs is %s and local.steps is %s: set exactly one of them"
               .formatted(epochs == null ? "absent" : epochs, steps == null ? "absent" : steps));
     }
     if (epochs != null) {

@@ -37,7 +37,7 @@ public enum EventCoding {
     return Optional.ofNullable(rules.event())
         .filter(event -> of(event.name(), event.levels().get(1)) == MARKS_NO_EVENT)
         .map(event ->
-            "the job takes %s = %s for the event, but by its name that marks the censored rows: if so, state analysis.event.values: [%2$s, %s]"
+            "the job takes %s = %s for the event, but by its name that marks the censored rows: if so, set analysis.event.values: [%2$s, %s]"
                 .formatted(event.name(), event.levels().get(1), event.levels().get(0)));
   }
 }

@@ -97,7 +97,7 @@ public final class Audit implements AutoCloseable {
     this.syslog = syslog == null ? null : new InetSocketAddress(parts.group(1), port & 0xffff);
     if (syslog != null && (port < 1 || port > 0xffff || this.syslog.isUnresolved())) {
       throw UserErrorException.usage(
-          "syslog is " + syslog + " but there is no such address: state HOST or HOST:PORT");
+          "syslog is " + syslog + " but there is no such address: write HOST or HOST:PORT");
     }
   }
 

@@ -26,7 +26,7 @@ public record EventCommand(String command, String directory) {
   @JsonCreator(mode = JsonCreator.Mode.PROPERTIES)
   public EventCommand {
     if (command == null || command.isBlank()) {
-      throw new IllegalArgumentException("on-event is empty: state a command, or leave it out");
+      throw new IllegalArgumentException("on-event is empty: give a command, or leave it out");
     }
     directory = directory == null ? "." : directory;
   }

@@ -6,7 +6,7 @@ public final class Checks {
 
   public static void required(String key, Object value) {
     if (value == null) {
-      throw new IllegalArgumentException(key + " is missing: the job must state it");
+      throw new IllegalArgumentException(key + " is missing: the job must set it");
     }
   }
 

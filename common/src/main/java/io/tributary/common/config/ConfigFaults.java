@@ -95,7 +95,7 @@ final class ConfigFaults {
       String what = "this is no " + (yaml == null ? "JSON" : "YAML");
       if (message.startsWith(duplicate)) {
         String key = message.substring(duplicate.length()).replace("'", "");
-        what = key + " is stated twice: leave one out";
+        what = key + " is set twice: leave one out";
       } else if (message.startsWith("Malformed numeric value")) { // .nan
         what = "this is no finite number";
       }

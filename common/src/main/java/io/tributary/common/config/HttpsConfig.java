@@ -29,7 +29,7 @@ public record HttpsConfig(String url, String host, Integer port, String certific
     Checks.range("admin.https.port", port, 1, MAX_PORT);
     if ((certificate == null) != (key == null)) {
       throw new IllegalArgumentException(
-          "admin.https.certificate and admin.https.key go together: state both");
+          "admin.https.certificate and admin.https.key go together: set both");
     }
   }
 

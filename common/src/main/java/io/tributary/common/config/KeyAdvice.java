@@ -41,7 +41,7 @@ record KeyAdvice(ObjectMapper mapper, JavaType file) {
     } else if ((group + key).equals("model.from")) {
       return "here it must be resolved already; give the job's file to `tributary job submit`, `coordinator start` or `simulate`, or in Java to JobFiles.read";
     } else if (RETIRED_POLICY.contains(key) && known.contains("require")) {
-      return "policy.require decides that now: delete %s, and state `require: differential-privacy`, `secure-aggregation` or `nothing` (docs/upgrading.md)"
+      return "policy.require decides that now: delete %s, and set `require: differential-privacy`, `secure-aggregation` or `nothing` (docs/upgrading.md)"
           .formatted(String.join(", ", RETIRED_POLICY));
     } else if (key.matches("[0-9]+")) { // learning-rate: 0,01
       return "a number has a full stop, not a comma";

@@ -89,7 +89,7 @@ public record SignOnConfig(
     requireText("client", client, "the ID under which the provider knows this page");
     if (groups == null || groups.isEmpty()) {
       throw new IllegalArgumentException(
-          KEY + "groups is missing or empty, so nobody could sign in: state GROUP: {role: ROLE}");
+          KEY + "groups is missing or empty, so nobody could sign in: write GROUP: {role: ROLE}");
     }
     groups = Collections.unmodifiableMap(new TreeMap<>(groups));
     groupsClaim = Objects.requireNonNullElse(groupsClaim, "groups");
@@ -114,7 +114,7 @@ public record SignOnConfig(
 
   private static void requireText(String key, String value, String meaning) {
     if (value == null || value.isBlank()) {
-      throw new IllegalArgumentException(KEY + key + " is missing: state " + meaning);
+      throw new IllegalArgumentException(KEY + key + " is missing: set " + meaning);
     }
   }
 

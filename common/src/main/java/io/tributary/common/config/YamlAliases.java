@@ -136,7 +136,7 @@ final class YamlAliases {
           && key.isPlain()
           && key.getValue().equals("<<")) {
         if (!sources.isEmpty()) {
-          throw new Refusal(key, "the merge key << is stated twice: write <<: [*first, *second]");
+          throw new Refusal(key, "the merge key << is set twice: write <<: [*first, *second]");
         }
         sources.addAll(value.start().is(Event.ID.SequenceStart) ? value.parts() : List.of(value));
         if (!sources.stream().allMatch(source -> source.start().is(Event.ID.MappingStart))) {

@@ -53,7 +53,7 @@ public interface StoredFields {
   static void requireFinite(float[] values) {
     if (FloatFile.firstNotFinite(values, 0, values.length) >= 0) {
       throw new AggregationRefusedException(
-          "the sites' sums give no head, so a site has sent wrong numbers: state aggregation.max-share to train the head within bounds");
+          "the sites' sums give no head, so a site has sent wrong numbers: set aggregation.max-share to train the head within bounds");
     }
   }
 }

@@ -104,7 +104,7 @@ public record DpSgd(
   }
 
   String describe() {
-    return (noisyHead == null ? "DP-SGD with " : "head solved from noisy sums with ")
+    return (noisyHead == null ? "DP-SGD with " : "head fitted from noisy sums with ")
         + text(epsilon, delta)
         + (epsilonWithTrust == null
             ? ""

@@ -185,7 +185,7 @@ public record PlanNote(
               "Rows of 10 persons or more are left out at %s, for a missing value or an unknown class in %s. `tributary client data` there counts them."
                   .formatted(who, listed(keys));
           case CAPPED_COUNTS ->
-              "With Tributary 0.4.0 at %s, the totals can show a small site's count of cases, and two solves can show one patient. Upgrade there, or use differential privacy."
+              "With Tributary 0.4.0 at %s, the totals can show a small site's count of cases, and two such jobs can show one patient. Upgrade there, or use differential privacy."
                   .formatted(who);
           case CONVERSATIONS_CUT -> "Not all conversations are learned whole at " + who + why + ".";
           case CONVERSATIONS_UNCOUNTED ->
@@ -204,12 +204,12 @@ public record PlanNote(
           case FALLBACK_FOR_APPROVAL ->
               earlier + "a steward has approved only those, at " + who + ".";
           case NO_EXACT_SUMS ->
-              "The job trains its model in place of solving it, because of the policy of "
+              "The job trains its model in place of fitting it from sums, because of the policy of "
                   + who
                   + why
                   + ".";
           case FALLBACK_FOR_SMALL_SITES ->
-              "The job trains its model in place of solving it, because it needs sites with too few rows of a class for exact sums: %s. The coordinator then sees their validation counts, even small ones.%s"
+              "The job trains its model in place of fitting it from sums, because it needs sites with too few rows of a class for exact sums: %s. The coordinator then sees their validation counts, even small ones.%s"
                   .formatted(who, remark);
           case OTHER ->
               Objects.requireNonNullElse(reason, "The job's plan has a note of another release.");

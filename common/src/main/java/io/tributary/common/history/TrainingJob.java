@@ -103,7 +103,7 @@ public record TrainingJob(
       Checks.range("threshold", threshold, 1e-6, 1 - 1e-6);
     }
     if ((noise == Noise.DP_SGD) != (dpSgd != null)) {
-      throw new IllegalArgumentException("dpSgd must be stated exactly if noise is dp-sgd");
+      throw new IllegalArgumentException("dpSgd must be set exactly if noise is dp-sgd");
     }
   }
 
@@ -206,7 +206,7 @@ public record TrainingJob(
             name,
             // Only the solve of a head has contributors before round 1.
             rounds == 0 && sites != null && sites.count > 0
-                ? "solving the head only"
+                ? "fitting the head only"
                 : count(rounds, "round"),
             sitesText(),
             dpSgd != null

@@ -114,7 +114,7 @@ final class AnalysisJob {
   static <T> T fixed(String key, T stated, T value) {
     require(
         stated == null || stated.equals(value),
-        key + " is stated but an analysis has no use for it: leave it out");
+        key + " is set but an analysis has no use for it: leave it out");
     return value;
   }
 

@@ -61,7 +61,7 @@ record Combination(
       String passes = "local.site-steps.min-passes";
       forbid(records, passes, noisy, "batches are drawn by chance; leave it out");
       forbid(local.epochs() != null, passes, "local.epochs", "leave one of them out");
-      forbid(model.base() == null, passes, "a job without model.from", "state local.epochs");
+      forbid(model.base() == null, passes, "a job without model.from", "set local.epochs");
     }
     if (algorithm instanceof FedAvg) {
       return;
@@ -99,7 +99,7 @@ record Combination(
           local.optimizer() != LocalTraining.Optimizer.SGD,
           name,
           "local.optimizer " + local.optimizer(),
-          "its formula is that of plain steps; state local.optimizer: sgd");
+          "its formula is that of plain steps; set local.optimizer: sgd");
       forbid(
           Math.min(local.learningRate(), local.finalLearningRate()) < LEAST_RATE,
           name,
@@ -125,7 +125,7 @@ record Combination(
           sites < round.cohort(),
           "algorithm.sites " + sites,
           "round.cohort " + round.cohort(),
-          "state the number of all sites");
+          "set the number of all sites");
     }
     if (algorithm.needs(Need.LATE_WORK)) {
       forbid(
@@ -144,7 +144,7 @@ record Combination(
               && evaluate.on() != EvaluationRules.On.TEST,
           name,
           "evaluate.target-accuracy on validation data",
-          "late sites do not evaluate, so a few easy ones would reach it; state evaluate.on: test, or leave it out");
+          "late sites do not evaluate, so a few easy ones would reach it; set evaluate.on: test, or leave it out");
     }
   }
 

@@ -83,7 +83,7 @@ public final class ComparisonJob {
         data == null
             || data.equals(DataRules.DEFAULT)
             || data.equals(Kinds.with(DataRules.DEFAULT, "held-out-share", 1.0)),
-        "each compared model brings its own keys under data: state only data.held-out-share: 1 there, to score all records");
+        "each compared model brings its own keys under data: set only data.held-out-share: 1 there, to score all records");
     Set<String> names = new HashSet<>();
     JobSpec first = null;
     for (ModelToCompare model : models) {

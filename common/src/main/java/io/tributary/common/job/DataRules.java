@@ -66,7 +66,7 @@ public record DataRules(
     if (image != null) { // pictures are a table with one column, the label
       Checks.absent(
           "data.features",
-          features == null || features.isEmpty() ? null : "stated",
+          features == null || features.isEmpty() ? null : "set",
           "jobs without data.image");
       Checks.required("data.label.classes", label == null ? classes : label, "data.image");
       features = List.of();
@@ -158,7 +158,7 @@ public record DataRules(
     if (VisionRules.of(model).isEmpty()) {
       Checks.absent(
           "data.augment",
-          augment == null ? null : "stated",
+          augment == null ? null : "set",
           "pretrained models of images (model.from)");
       if (features == null && image == null && objective != Objective.ANALYSIS) {
         Checks.absent("data.patient-ids", patientIds, "models of images and of tables");

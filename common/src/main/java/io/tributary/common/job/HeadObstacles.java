@@ -50,8 +50,8 @@ public record HeadObstacles(
     if (config instanceof TableConfig && (size == 0 || size > HeadShape.MAX_HELD)) {
       why =
           size == 0
-              ? "only a linear model of a table's columns is solved"
-              : "it has %s weights, and at most %s are solved for a table"
+              ? "only a linear model of a table's columns is fitted from sums"
+              : "it has %s weights, and at most %s are fitted from sums for a table"
                   .formatted(size, HeadShape.MAX_HELD);
     } else if (config instanceof TableConfig table
         && table.features().stream().anyMatch(feature -> feature.scale() != null)) {
@@ -59,12 +59,12 @@ public record HeadObstacles(
     } else if (size == 0) {
       why =
           model.base() != null && model.base().classifier()
-              ? "solving would discard the checkpoint's own head"
+              ? "fitting it from sums would discard the checkpoint's own head"
               : "the job puts no new head on a pretrained model";
 
     } else if (noisy && size > HeadShape.MAX_HELD) {
       why =
-          "it has %s weights, and at most %s are solved under differential privacy"
+          "it has %s weights, and at most %s are fitted from sums under differential privacy"
               .formatted(size, HeadShape.MAX_HELD);
     } else if (round.cohort() > SumFormat.MAX_SITES) {
       why = "round.cohort is above " + SumFormat.MAX_SITES;
@@ -76,11 +76,11 @@ public record HeadObstacles(
       why = needsUpdates("model.personal");
 
     } else if (update.clippingNorm() != null) {
-      why = "update.clipping-norm cannot bound the sums of a solve";
+      why = "update.clipping-norm cannot bound the sums that fit a head";
     } else if (!aggregation.equals(AggregationRules.UNBOUNDED)) {
       why =
           aggregation.rule() instanceof WeightedMean
-              ? "a stated aggregation has bounds unless max-share and max-norm-ratio are none, and the sums of a solve cannot be bounded"
+              ? "an aggregation that the job sets has bounds unless max-share and max-norm-ratio are none, and the sums that fit a head cannot be bounded"
               : needsUpdates("aggregation.rule " + aggregation.name());
     } else if (data.augment() != null
         && model.base() != null
@@ -96,7 +96,7 @@ public record HeadObstacles(
 
   /** Returns the error for a job that asks for a solved head in vain. */
   public static String refusal(JobSpec job) {
-    return "local.head is solved, but the head cannot be solved, because %s: change one of them, or see docs/design/solved-head.md"
+    return "local.head is solved, but the head cannot be fitted from sums, because %s: change one of them, or see docs/design/solved-head.md"
         .formatted(in(job).orElse("privacy.protect is record, which needs local.head: noisy"));
   }
 }

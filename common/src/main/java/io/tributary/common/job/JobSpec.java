@@ -192,18 +192,18 @@ public record JobSpec(
     } else {
       Checks.absent(
           "data.columns",
-          data == null || data.columns() == null ? null : "stated",
+          data == null || data.columns() == null ? null : "set",
           "objective: statistics");
     }
     if (counts) { // one evaluation, of a model that nobody reads
       Checks.absent("rounds", rounds == null || rounds == 0 ? null : rounds, "jobs that train");
       Checks.absent(
           "model",
-          model == null || model.equals(Statistics.NO_MODEL) ? null : "stated",
+          model == null || model.equals(Statistics.NO_MODEL) ? null : "set",
           "jobs that train");
       Checks.absent(
           "privacy",
-          privacy == null ? null : "stated",
+          privacy == null ? null : "set",
           "jobs that train: %s neither noise nor secure aggregation"
               .formatted(compare == null ? "statistics have" : "a comparison has"));
       rounds = 0;

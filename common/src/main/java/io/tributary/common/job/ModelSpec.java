@@ -124,7 +124,7 @@ public record ModelSpec(
       return text;
     }
     throw new IllegalArgumentException(
-        "model.external is stated but this needs a model of the family: name a model.preset");
+        "model.external is set but this needs a model of the family: name a model.preset");
   }
 
   /**
@@ -137,7 +137,7 @@ public record ModelSpec(
     stated.keySet().removeAll(Set.of("external", "initial-weights", "personal"));
     if (readsTables()) {
       throw new IllegalArgumentException(
-          "the model reads tables: the job must state data.features and data.label");
+          "the model reads tables: the job must set data.features and data.label");
     }
     if (external != null) {
       requireOnly(
@@ -153,7 +153,7 @@ public record ModelSpec(
     }
     if (base instanceof TransformerConfig) {
       throw new IllegalArgumentException(
-          "model.recurrent is stated but model.preset is "
+          "model.recurrent is set but model.preset is "
               + preset
               + ", a transformer: leave one of them out");
     }
@@ -175,7 +175,7 @@ public record ModelSpec(
       }
       Checks.absent(
           data.image() != null ? "data.image" : "data.features",
-          data.features() == null ? null : "stated",
+          data.features() == null ? null : "set",
           "model.network and the presets " + String.join(", ", TableConfig.PRESETS));
       Checks.absent("model.initializer", initializer, "models of tables and images");
       return config();
@@ -299,7 +299,7 @@ public record ModelSpec(
   private static void requireOnly(Set<String> known, Map<String, Object> stated, String why) {
     for (String key : stated.keySet()) {
       if (!known.contains(key) && !key.equals("personal")) {
-        throw new IllegalArgumentException("model." + key + " is stated but " + why);
+        throw new IllegalArgumentException("model." + key + " is set but " + why);
       }
     }
   }
@@ -316,7 +316,7 @@ public record ModelSpec(
         .forEach((key, part) -> {
           if (part.getType() == int.class && !parts.containsKey(key)) {
             throw new IllegalArgumentException(
-                "model." + key + " is missing: state it, or name a model.preset that has it");
+                "model." + key + " is missing: set it, or name a model.preset that has it");
           }
         });
     T config = Kinds.create(type, parts);

@@ -117,8 +117,7 @@ public record PrivacyRules(
 
   /** Refuses what would break the promise. */
   void requireFit(ModelConfig model, LocalTraining local, JobSpec.Keep keep, Integer stopAfter) {
-    forbid(
-        local.epochs() != null, "local.epochs", "batches are drawn by chance; state local.steps");
+    forbid(local.epochs() != null, "local.epochs", "batches are drawn by chance; set local.steps");
     forbid(
         keep == JobSpec.Keep.BEST,
         "keep: best",
@@ -131,12 +130,12 @@ public record PrivacyRules(
         model instanceof TableConfig table
             && table.features().stream().anyMatch(feature -> feature.scale() != null),
         "scale: site",
-        "one record would move all others; state range, or mean and deviation");
+        "one record would move all others; set range, or mean and deviation");
     forbid(
         model instanceof TransformerConfig transformer
             && Objects.requireNonNullElse(transformer.feedForward().balanceWeight(), 0.0) > 0,
         "the balance term of experts",
-        "it mixes the records of a batch; state model.feed-forward.balance-weight: 0");
+        "it mixes the records of a batch; set model.feed-forward.balance-weight: 0");
   }
 
   void requireFitForLeastCell(Method method, int rounds) {
@@ -148,7 +147,7 @@ public record PrivacyRules(
           "privacy.least-cell is for a model: an analysis has analysis.least-cell");
     } else if (method == Method.POOLED_TABLE && rounds != 1) {
       throw new IllegalArgumentException(
-          "with privacy.least-cell, a table's linear model is solved in one round: leave out rounds");
+          "with privacy.least-cell, a table's linear model is fitted in one round: leave out rounds");
     }
   }
 

@@ -78,13 +78,13 @@ public final class TableDefaults {
   /** Names the stated key that makes training the default, in words that can follow "because". */
   public static Optional<String> whyTrained(JsonNode job) {
     if (job.at("/local/head").asText().equals("trained")) {
-      return Optional.of("the job states local.head: trained");
+      return Optional.of("the job sets local.head: trained");
     }
     return JobKeys.names(job)
         .filter(key -> key.matches("rounds|stop-after|(server|update|local)\\..*"))
         .filter(key -> !key.matches("local\\.(head|class-weights).*") && JobKeys.has(job, key))
         .findFirst()
-        .map(key -> "the job states " + key + ". To solve it, add local.head: solved");
+        .map(key -> "the job sets " + key + ". To fit it from sums, add local.head: solved");
   }
 
   private static boolean asksToSolve(JsonNode job) {

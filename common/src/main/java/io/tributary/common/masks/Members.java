@@ -140,7 +140,8 @@ public record Members(
         "the committee's threshold is %d but must be %d"
             .formatted(said.threshold, right.threshold));
     require(
-        said.rows.equals(right.rows), "the committee's rows are not what its members have stated");
+        said.rows.equals(right.rows),
+        "the committee's rows are not what its members have announced");
     require(
         said.digest.equals(right.digest),
         "the committee is of another run, or of other bytes of the job");

@@ -84,7 +84,7 @@ public record AnalysisRules(
         Checks.required("analysis." + key, value, "the method " + this);
       } else if (value != null && !List.of(optional.split(" ", -1)).contains(key)) {
         throw new IllegalArgumentException(
-            "analysis.%s is stated but the method %s does not use it: its keys are %s"
+            "analysis.%s is set but the method %s does not use it: its keys are %s"
                 .formatted(key, this, (needed + " " + optional).replace(" ", ", ")));
       }
     }

@@ -227,7 +227,7 @@ public record ChatFormat(
     reasoning = Boolean.TRUE.equals(reasoning);
     if (thinking != null && reasoning && !thinking.skip().isEmpty()) {
       throw new IllegalArgumentException(
-          "model.chat-format states reasoning and thinking.skip, and each writes an empty think block: leave one out");
+          "model.chat-format sets reasoning and thinking.skip, and each writes an empty think block: leave one out");
     }
     if (defaultSystem != null
         || systemInUser

@@ -85,7 +85,7 @@ public record ExternalConfig(String program, List<Tensor> tensors, String settin
       initial = initial != null ? initial : deviation != null ? Start.NORMAL : Start.ZEROS;
       if ((initial == Start.NORMAL) != (deviation != null)) {
         throw new IllegalArgumentException(
-            ("tensor %s starts with %s and has deviation %s: state the deviation with initial:"
+            ("tensor %s starts with %s and has deviation %s: set the deviation with initial:"
                     + " normal, and only there")
                 .formatted(name, initial, deviation));
       }

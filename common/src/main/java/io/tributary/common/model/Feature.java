@@ -198,8 +198,8 @@ public record Feature(
     } else if (range == null && scale == null) {
       throw new IllegalArgumentException(
           of
-              + "a number needs its scaling: state range: [LEAST, MOST], or mean and deviation. If"
-              + " it is no number, state its values, or of a label its classes"
+              + "a number needs its scaling: set range: [LEAST, MOST], or mean and deviation. If"
+              + " it is no number, set its values, or of a label its classes"
               + ". "
               + SCALING_ADVICE);
     }

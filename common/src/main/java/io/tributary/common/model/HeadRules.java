@@ -138,7 +138,7 @@ public record HeadRules(
       Checks.range("the length of model.head.prefix", prefix.length(), 1, MAX_PREFIX_CHARS);
       if (window == null) {
         throw new IllegalArgumentException(
-            "model.head.prefix needs a pretrained model of texts with a model.head.window: state one, or prefix: \"\" for no prefix");
+            "model.head.prefix needs a pretrained model of texts with a model.head.window: set one, or prefix: \"\" for no prefix");
       }
     }
     if (kind != Kind.REGRESSION) {
@@ -155,7 +155,7 @@ public record HeadRules(
     }
     if (classes != null && shares.size() != classes) {
       throw new IllegalArgumentException(
-          "model.head.prior has %d shares but there are %d classes: state one for each, in their order"
+          "model.head.prior has %d shares but there are %d classes: set one for each, in their order"
               .formatted(shares.size(), classes));
     }
     for (Double share : shares) {
@@ -224,7 +224,7 @@ public record HeadRules(
 
   private static IllegalArgumentException needsBase(Kind kind) {
     return new IllegalArgumentException(
-        "model.head.kind is %s, which needs a pretrained model: state model.from and objective: %s"
+        "model.head.kind is %s, which needs a pretrained model: set model.from and objective: %s"
             .formatted(kind, kind));
   }
 

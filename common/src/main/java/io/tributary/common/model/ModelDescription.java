@@ -56,7 +56,7 @@ public record ModelDescription(
     Checks.digest("digest", digest, "the SHA-256 of the weights");
     if (Stream.of(model, recurrent, external, table).filter(Objects::nonNull).count() != 1) {
       throw new IllegalArgumentException(
-          "model is missing: it states the sizes; recurrent, table or external takes its place, one"
+          "model is missing: it gives the sizes; recurrent, table or external takes its place, one"
               + " of the four must be there");
     }
     if (table != null || classes != null) {

@@ -268,7 +268,7 @@ public final class ModelDirectory {
         throw failed("%s holds no model itself: give %s".formatted(directory, within[0]), e);
       }
       throw failed(
-          "%s holds no model (%s is missing): give the models directory of a coordinator's home, or one under finished/ in a site's home, which appears when the job is completed"
+          "%s holds no model (%s is missing): give the models directory of a coordinator's state directory, or one under finished/ in a site's state directory, which appears when the job is completed"
               .formatted(directory, DESCRIPTION_FILE),
           e);
     } catch (AccessDeniedException e) {

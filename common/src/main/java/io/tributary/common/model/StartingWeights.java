@@ -88,7 +88,7 @@ public final class StartingWeights implements WeightStream, Closeable {
       if (!wanted.equals(found)) {
         throw new IllegalArgumentException(
             "data.features or data.label differ from those of the model it starts from, whose"
-                + " weights would mean something else: state them as its model.json does");
+                + " weights would mean something else: set them as its model.json does");
       }
     } else {
       requireEqual("kind", model.getClass().getSimpleName(), source.getClass().getSimpleName());
@@ -107,7 +107,7 @@ public final class StartingWeights implements WeightStream, Closeable {
             .anyMatch(
                 name -> source.contains(name) && source.indexOf(name) != classes.indexOf(name))) {
       throw new IllegalArgumentException(
-          "data.classes is %s but the head of the model it starts from answers %s: state that order"
+          "data.classes is %s but the head of the model it starts from answers %s: use that order"
               .formatted(classes, source));
     }
   }
@@ -151,7 +151,7 @@ public final class StartingWeights implements WeightStream, Closeable {
     if (!Objects.equals(wanted, found)) {
       throw new IllegalArgumentException(
           ("model.%s is %s but %s in the model it starts from, whose weights would mean something"
-                  + " else: state that")
+                  + " else: use that")
               .formatted(key, wanted, found));
     }
   }

@@ -300,7 +300,7 @@ public record TransformerConfig(
     }
     if (base == null || stack != Stack.DECODER || !head.languageModel()) {
       throw new IllegalArgumentException(
-          "model.tuning.tokens is stated, but it needs model.from with a decoder that writes text: leave it out");
+          "model.tuning.tokens is set, but it needs model.from with a decoder that writes text: leave it out");
     }
     if (tuning.targets().contains(ModelTensors.HEAD)) {
       throw new IllegalArgumentException(

@@ -18,9 +18,9 @@ public enum Disclosure {
       "Training sends a model update, which says how the site's data has changed the model, with the number of examples and the training metrics. Without differential privacy, updates and the model can reveal the records that they were trained on."),
   NOISY_UPDATE("Training by DP-SGD sends a model update with noise, and the number of records."),
   HEAD_SUMS(
-      "Solving a model's last layer sends exact sums: the number of records of each class, sums of the records' vectors (their mean, spread, gradient and curvature), and losses."),
+      "Fitting a model's last layer sends exact sums: the number of records of each class, sums of the records' vectors (their mean, spread, gradient and curvature), and losses."),
   NOISY_HEAD_SUMS(
-      "Solving a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
+      "Fitting a last layer under differential privacy sends sums with noise: the counts of the classes, the mean and spread of the records' vectors, gradients and errors."),
   POOLED_COUNTS(
       "With privacy.least-cell, the persons of each class and value, and the validation scores, leave only in masked sums. A site tells the size of its validation set, and for a numeric label its first loss."),
   /** Only the histories of earlier releases have it, like {@link #PROSE}. */
@@ -51,7 +51,7 @@ public enum Disclosure {
       "The names of a site's labels that a job lacks leave if its steward sends them. With policy.send-labels, those of enough records leave by themselves, but never for a private job or under a privacy budget."),
   NAMES("With policy.list-names, a site lists the names of its data sets and columns."),
   PROGRESS(
-      "While it works, a site reports its progress in records or steps. It also sends its release, its home's random id, and under secure aggregation its public key and its part in opening each sum."),
+      "While it works, a site reports its progress in records or steps. It also sends its release, its state directory's random id, and under secure aggregation its public key and its part in opening each sum."),
   REMARKS("A site reports its steward's decisions with their reasons."),
   LIMITS(
       "So that a job can be planned while a site is away, it tells its limits of rounds and bytes, the digests that it has pinned or approved, and whether it gives exact sums of a table."),

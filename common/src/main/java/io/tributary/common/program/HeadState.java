@@ -34,12 +34,10 @@ public final class HeadState implements SolverState {
 
   /** How a solve has ended. One from noisy sums has a ridge of 0. */
   public record Solve(HeadSolver.Phase outcome, int exchanges, double ridge) {
-    private static final String CONVERGED = "the head was solved in ";
-
     /** Whether a round's record tells of a new head. Release f0be87fc recorded only the reason. */
     public static boolean gaveHead(@Nullable String outcome, String reason) {
       return outcome == null
-          ? reason.contains(CONVERGED)
+          ? reason.contains("the head was solved in ")
           : outcome.equals(KebabCase.of(HeadSolver.Phase.SOLVED));
     }
 
@@ -51,20 +49,19 @@ public final class HeadState implements SolverState {
       return switch (outcome) {
         case SOLVED ->
             ridge == 0
-                ? CONVERGED + exchanges + " exchanges of noisy sums"
-                : CONVERGED
-                    + "%d exchanges, with a ridge of %s"
-                        .formatted(
-                            exchanges,
-                            BigDecimal.valueOf(ridge)
-                                .round(new MathContext(3))
-                                .stripTrailingZeros()
-                                .toPlainString());
-        case NO_BETTER -> "the head stays, because solving it again gave no better one";
+                ? "the head was fitted in " + exchanges + " exchanges of noisy sums"
+                : "the head was fitted in %d exchanges, with a ridge of %s"
+                    .formatted(
+                        exchanges,
+                        BigDecimal.valueOf(ridge)
+                            .round(new MathContext(3))
+                            .stripTrailingZeros()
+                            .toPlainString());
+        case NO_BETTER -> "the head stays, because fitting it again gave no better one";
         case LACKS_CLASSES -> "the head stays, because a site with much of a class was away";
         default ->
             exchanges < HeadSolver.MAX_EXCHANGES
-                ? "the head was not solved to the end, because a site was lost"
+                ? "the head was not fitted to the end, because a site was lost"
                 : "the head has not converged in " + exchanges + " exchanges";
       };
     }

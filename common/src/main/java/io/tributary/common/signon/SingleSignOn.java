@@ -124,7 +124,7 @@ public final class SingleSignOn implements AutoCloseable {
   private static List<X509Certificate> roots(Path file) {
     if (!Files.isRegularFile(file)) {
       throw UserErrorException.usage(
-          "admin.sign-on.ca is " + file + ", which is no file: state the provider's root as PEM");
+          "admin.sign-on.ca is " + file + ", which is no file: give the provider's root as PEM");
     }
     return TrustedRoots.ofFile(file);
   }

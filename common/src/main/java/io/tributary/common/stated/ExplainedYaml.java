@@ -61,7 +61,7 @@ public final class ExplainedYaml {
         && job.rounds() > 0
         && yaml.today.reasons().isEmpty()) {
       yaml.out.append(
-          "# The job states its rounds, rate and steps, so it takes none of the defaults for a table.\n");
+          "# The job sets its rounds, rate and steps, so it takes none of the defaults for a table.\n");
     }
     yaml.write(JobKeys.of(job), JobKeys.of(yaml.today.job()), "", 0);
     return yaml.out.toString();
@@ -95,7 +95,7 @@ public final class ExplainedYaml {
       boolean replaced =
           JobKeys.at(stated.keys(), key).isNumber()
               && JobKeys.at(JobKeys.of(today.job()), key).asText().equals("none");
-      return replaced ? "stated, but turned off: see the warning" : "stated";
+      return replaced ? "set in the file, but turned off: see the warning" : "set in the file";
     }
     for (String group = key; !group.isEmpty(); group = group.replaceFirst("\\.?[^.]*$", "")) {
       String written = MOVED.getOrDefault(group, group);

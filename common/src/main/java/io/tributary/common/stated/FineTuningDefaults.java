@@ -81,7 +81,7 @@ public final class FineTuningDefaults {
     if (stated.states("local.head")) {
       return stated.asksForSolvedHead()
           ? Optional.empty()
-          : Optional.of("the job states local.head: trained");
+          : Optional.of("the job sets local.head: trained");
     } else if (stated.impliedHead() == LocalTraining.Head.TRAINED) {
       return Optional.of(OWN_FUNCTIONS);
     }
@@ -97,7 +97,7 @@ public final class FineTuningDefaults {
     return keys.stream()
         .filter(stated::states)
         .findFirst()
-        .map(key -> "the job states " + key + ". To solve it, add local.head: solved")
+        .map(key -> "the job sets " + key + ". To fit it from sums, add local.head: solved")
         .or(() -> whySolvingForgets(stated));
   }
 
@@ -106,7 +106,8 @@ public final class FineTuningDefaults {
             && stated.impliedHead() == null
             && !stated.isPrivate()
             && !stated.continuesHead()
-        ? Optional.of("the job states model.initial-weights. To solve it, add local.head: solved")
+        ? Optional.of(
+            "the job sets model.initial-weights. To fit it from sums, add local.head: solved")
         : Optional.empty();
   }
 
@@ -392,7 +393,7 @@ public final class FineTuningDefaults {
   }
 
   private void fillUnderSolvedHead() {
-    String why = "default under a solved head";
+    String why = "default under a head fitted from sums";
     job.fill("local.batch-size", 8, why);
     if (!job.has("local.learning-rate")) {
       // At one rate, Adam changes a layer's output in proportion to its width. MiniLM's is 384.
@@ -437,13 +438,13 @@ public final class FineTuningDefaults {
     }
     if (!job.has("local.batch-size") && job.tunes("lora")) {
       int batch = model.head().perToken() ? 2 : 4;
-      job.fill("local.batch-size", batch, "default for LoRA without a solved head");
+      job.fill("local.batch-size", batch, "default for LoRA without a head fitted from sums");
       if (!job.has("local.epochs")) {
         job.fill("local.steps", (writes ? 40 : 160) / batch, USUAL);
       }
       // A language model starts close to its goal, and momentum overshoots it within a few rounds.
       if (!writes && isFedAvg() && job.at("round.cohort").asInt() > 1) {
-        job.fill("server", SERVER, "default for LoRA without a solved head");
+        job.fill("server", SERVER, "default for LoRA without a head fitted from sums");
       }
     }
   }

@@ -104,7 +104,7 @@ final class FineTuningResolver {
     } else if (window > 0) {
       addWindow(window);
     }
-    filled.fill("model.head.prefix", asked.statedHead.prefix(), "stated");
+    filled.fill("model.head.prefix", asked.statedHead.prefix(), "set in the file");
     defaults.fillPrefix();
     defaults.fillRounds(sites);
     defaults.fillTraining(solvesHead, checkpoint.classes());
@@ -179,7 +179,7 @@ final class FineTuningResolver {
       }
       keys.withObjectProperty("head").put("pooling", pooling.toString());
     }
-    filled.fill("model.head.prior", asked.statedHead.prior(), "stated");
+    filled.fill("model.head.prior", asked.statedHead.prior(), "set in the file");
     TaskKeys.moveIntoHead(job, model, stated.source());
     ImageKeys.moveIntoBase(job, stated.source());
     List<String> answers = checkpoint.classes();
@@ -197,7 +197,7 @@ final class FineTuningResolver {
           "model.head.window is %d but the model reads at most %d tokens at once: lower it"
               .formatted(window, context));
     }
-    filled.fill("model.head.window", window, "stated");
+    filled.fill("model.head.window", window, "set in the file");
   }
 
   private void replaceTokensByIds() {
@@ -228,7 +228,7 @@ final class FineTuningResolver {
     for (String key : List.of("model.context-length", "data.image", "data.features")) {
       if (stated.states(key)) {
         throw asked.refused(
-            "%s is stated, but %s brings its own size of images: leave it out"
+            "%s is set, but %s brings its own size of images: leave it out"
                 .formatted(key, asked.from()));
       }
     }

@@ -49,7 +49,7 @@ final class ImageKeys {
       vision.setAll(moved);
     } else {
       String owner = "pretrained models of images";
-      Checks.absent("data.window", stated.window() == null ? null : "stated", owner);
+      Checks.absent("data.window", stated.window() == null ? null : "set", owner);
       Checks.absent(
           "data.whole-image", Boolean.TRUE.equals(stated.wholeImage()) ? true : null, owner);
     }

@@ -59,7 +59,7 @@ public final class JobMethod {
   public static Optional<String> name(JobSpec job) {
     if (job.data().features() != null && job.method().solvesHead()) {
       return Optional.of(
-          "a linear model that is solved "
+          "a linear model that is fitted "
               + (job.method() == Method.NOISY_HEAD
                   ? "from noisy sums"
                       + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : "")
@@ -81,7 +81,7 @@ public final class JobMethod {
       return Optional.of(
           tuning
               + (Exchanges.areAllOf(job) ? "" : " under DP-SGD,")
-              + " with a head that is solved from noisy sums"
+              + " with a head that is fitted from noisy sums"
               + (Exchanges.shareNoiseSafely(job) ? ", whose noise the sites share" : ""));
     }
     if (job.method() == Method.JOINT_STEPS) {
@@ -92,9 +92,9 @@ public final class JobMethod {
     }
     String head =
         Exchanges.continueHead(job)
-            ? " with a head that is solved close to the earlier one"
+            ? " with a head that is fitted close to the earlier one"
             : job.method().solvesHead()
-                ? " with a head that is solved as on pooled data"
+                ? " with a head that is fitted as on pooled data"
                 : hasHead(job) ? " with a head that is trained by local steps" : "";
     String schedule =
         hasHead(job) || job.protectsRecords()
@@ -135,7 +135,7 @@ public final class JobMethod {
       lines.add("local.head: solved has no effect, because " + whyTrained(stated, job) + ".");
     } else if (hasHead(job) && job.rounds() > 0 && !job.method().solvesHead()) {
       lines.add(
-          "The head is trained and not solved, which is weaker at unequal sites, because "
+          "The head is trained and not fitted from sums, which is weaker at unequal sites, because "
               + whyTrained(stated, job)
               + ".");
     } else if (job.rounds() > 0
@@ -143,7 +143,7 @@ public final class JobMethod {
         && hasKnots(job)
         && LastLayer.of(job.modelConfig()).isPresent()) {
       lines.add(
-          "The linear model is trained and not solved, which is weaker, because "
+          "The linear model is trained and not fitted from sums, which is weaker, because "
               + whyTrained(stated, job)
               + ".");
     }
@@ -162,7 +162,7 @@ public final class JobMethod {
         && plan.stream().noneMatch(note -> note.cost() == PlanNote.Cost.CLASSES)
         && !Exchanges.continueHead(job)) {
       lines.add(
-          "The model may forget the classes that have no records in this job, because its head is not solved close to the earlier one.");
+          "The model may forget the classes that have no records in this job, because its head is not fitted close to the earlier one.");
     }
     if (start != null
         && start.layout().tensors().stream()
@@ -232,8 +232,8 @@ public final class JobMethod {
     } else if (!stated.states("model.from")) {
       return obstacle.orElse(
           job.protectsRecords()
-              ? "privacy.protect is record, and the job does not state local.head: noisy"
-              : "the job does not state local.head: solved");
+              ? "privacy.protect is record, and the job does not set local.head: noisy"
+              : "the job does not set local.head: solved");
     }
     return obstacle
         .or(() -> FineTuningDefaults.whyHeadIsTrained(stated))
@@ -254,15 +254,15 @@ public final class JobMethod {
             Exchanges.areAllOf(job),
             "local.(?!class-weights|head-version).*|server.*|update.*|round.over-selection",
             (job.data().features() == null
-                    ? "a head-only job with a solved head"
-                    : "a solved model")
+                    ? "a head-only job with a head fitted from sums"
+                    : "a model fitted from sums")
                 + " takes no steps and sends no updates"),
         new Unused(
             job.method() != Method.NOISY_HEAD, "local.head-version", "the job has no noisy head"),
         new Unused(
             job.method().solvesHead(),
             "model.head.prior",
-            "solving the head replaces its first biases"),
+            "fitting the head replaces its first biases"),
         new Unused(
             job.protectsRecords(),
             "local.gradient-clipping-norm",

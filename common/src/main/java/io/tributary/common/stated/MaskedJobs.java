@@ -55,10 +55,10 @@ public final class MaskedJobs {
         .stated()
         .filter(file -> !file.keys().at("/privacy/masked").asBoolean(true))
         .isPresent()) {
-      throw new IllegalArgumentException("the job states privacy.masked: false. Leave that out");
+      throw new IllegalArgumentException("the job sets privacy.masked: false. Leave that out");
     } else if (job.round().cohort() < FEWEST && !plain.takesAllSites()) {
       throw new IllegalArgumentException(
-          "it takes %d sites, and the job has a cohort of %d. Add sites, and raise round.cohort if the job states it"
+          "it takes %d sites, and the job has a cohort of %d. Add sites, and raise round.cohort if the job sets it"
               .formatted(FEWEST, job.round().cohort()));
     }
     JobSpec masked =

@@ -314,7 +314,7 @@ public record StatedJob(
       }
     } else if (format != FORMAT) {
       throw UserErrorException.usage(
-          "%s: the stated keys have format %s, but this version reads formats up to %s: upgrade Tributary"
+          "%s: the keys that the job set have format %s, but this version reads formats up to %s: upgrade Tributary"
               .formatted(source, format, FORMAT));
     }
     Stored stored =

@@ -234,7 +234,7 @@ public record Submission(JobSpec job, Set<String> openKeys, Optional<StatedJob> 
     if (json.length > ConfigReader.MAX_CONFIG_BYTES && stated.isPresent()) {
       LoggerFactory.getLogger(Submission.class)
           .warn(
-              "The job is too long to be sent with its stated keys, so a clone will keep its defaults.");
+              "The job is too long to be sent with the keys that it set, so a clone will keep its defaults.");
       return new Submission(job, openKeys, Optional.empty()).toJson();
     }
     return json;

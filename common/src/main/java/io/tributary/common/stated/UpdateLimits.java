@@ -37,7 +37,7 @@ public record UpdateLimits(@Nullable Integer maxRounds, @Nullable Long maxBytes)
     return withSums <= maxBytes
         ? Optional.empty()
         : Optional.of(
-            "with the sums that solve its head, the job may take %d bytes but this site's policy.max-bytes is %d: state local.head: trained"
+            "with the sums that fit its head, the job may take %d bytes but this site's policy.max-bytes is %d: set local.head: trained"
                 .formatted(withSums, maxBytes));
   }
 }

@@ -163,14 +163,14 @@ public final class HomeLock implements AutoCloseable {
   private static UserErrorException inUse(Path home, String byWhom) {
     return new UserErrorException(
         Kind.REFUSED,
-        "home %s is in use %s: stop that process or choose another `home` in the configuration"
+        "the state directory %s is in use %s: stop that process or choose another `home` in the configuration"
             .formatted(home, byWhom));
   }
 
   private static UserErrorException unusable(Path home, IOException cause) {
     return new UserErrorException(
         Kind.FAILED,
-        "home %s cannot be used (%s): choose a `home` in the configuration that you may write to"
+        "the state directory %s cannot be used (%s): choose a `home` in the configuration that you may write to"
             .formatted(home, cause),
         cause);
   }

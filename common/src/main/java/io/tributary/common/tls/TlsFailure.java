@@ -189,7 +189,7 @@ public final class TlsFailure {
                   atSite
                       ? "it must be a site's, in date, and issued by the coordinator's own"
                           + " authority; the coordinator's log says which it is not"
-                      : "the site trusts another ca.pem, dials a host that is not in the"
+                      : "the site trusts another ca.pem, connects to a host that is not in the"
                           + " certificate, or its clock is wrong; the site's log says which");
       case "handshake_failure" ->
           "the "

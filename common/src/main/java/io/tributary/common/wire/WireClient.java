@@ -235,7 +235,7 @@ public final class WireClient implements AutoCloseable {
       https = route.isIngress() ? OuterTls.context(route.httpsCa()) : null;
     } catch (UserErrorException e) {
       fail.accept(
-          "the ingress at %s is not dialled: its certificate needs a CA, but %s. Check --https-ca or coordinator.https-ca"
+          "the ingress at %s is not contacted: its certificate needs a CA, but %s. Check --https-ca or coordinator.https-ca"
               .formatted(dialed, e.getMessage()));
       return;
     }

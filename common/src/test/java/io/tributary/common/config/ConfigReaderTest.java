@@ -118,7 +118,7 @@ class ConfigReaderTest {
           listen:;→port: 1              | 2,1 there is a tab: use spaces
           listen: {host: a: b}          | 1,17 a comma or a closing bracket is missing
           retries: 1: 2                 | 1,11 there is a second colon
-          retries: 1;retries: 2         | 2,8 retries is stated twice: leave one out
+          retries: 1;retries: 2         | 2,8 retries is set twice: leave one out
           """)
   void saysWhatIsWrongAndMarksTheLine(String yaml, String expected) {
     String text = yaml.replace(';', '\n').replace('→', '\t');

@@ -36,9 +36,9 @@ class CombinationTest {
           update: {encoding: int8};privacy: {protect: record, epsilon: 3, delta: 1.0e-5} | privacy.protect record
           algorithm: {name: fednova};aggregation: {rule: median} | its formula is a mean
           algorithm: {name: q-fedavg};aggregation: {max-share: 0.4} | aggregation.max-share
-          algorithm: {name: scaffold};local: {learning-rate: 0.1, steps: 2} | state local.optimizer: sgd
+          algorithm: {name: scaffold};local: {learning-rate: 0.1, steps: 2} | set local.optimizer: sgd
           algorithm: {name: scaffold};server: {optimizer: adam} | server.optimizer adam
-          algorithm: {name: scaffold, sites: 3} | state the number of all sites
+          algorithm: {name: scaffold, sites: 3} | set the number of all sites
           algorithm: {name: scaffold, alpha: 1} | algorithm.alpha is 1
           algorithm: {name: ditto};keep: best | newest round only
           algorithm: {name: ditto};model: {preset: gpt-tiny, personal: ['*.bias']} | model.personal

@@ -86,7 +86,7 @@ class JobSpecTest {
           epochs: 1               | epoch: 1                 | unknown key local.epoch: did you mean local.epochs?
           batch-size: 4           | batchSize: 4             | unknown key local.batchSize: did you mean local.batch-size?
           epochs: 1               | epochs: 1.5              | local.epochs is 1.5 but must be a whole number
-          epochs: 1               | weight-decay: 0          | state exactly one of them
+          epochs: 1               | weight-decay: 0          | set exactly one of them
           preset: shakespeare-tiny | preset: gpt-5           | model.preset is gpt-5: known presets are
           preset: shakespeare-tiny | {preset: gpt-tiny, width: 100, heads: 3} | width must be a multiple of heads
           name: shakespeare       | name: Big Job            | name is Big Job but must have

@@ -48,8 +48,8 @@ class TableJobTest {
     refused("1.0]", "1.0], gap: maybe", "add it to the values");
     refused("name: age", "name: disease", "disease twice");
     refused("logistic", "linear", "take logistic-regression");
-    refused("logistic-regression", "gpt-tiny", "data.features is stated");
-    refused("regression}", "regression, width: 3}", "model.width is stated");
+    refused("logistic-regression", "gpt-tiny", "data.features is set");
+    refused("regression}", "regression, width: 3}", "model.width is set");
     refused("steps: 20", "steps: 20, class-weights: {sick: 2}", "the classes are [healthy, ill]");
     refused("rounds: 15", "rounds: 0", "model.initial-weights");
     refused("data:", "data:\n  held-out-share: 1", "0.01 to 0.5");

@@ -69,7 +69,7 @@ class ExternalConfigTest {
     assertThatThrownBy(() -> job("{name: w, shape: [2]}", part))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining(
-            "model." + part.substring(0, part.indexOf(':')) + " is stated but model.external");
+            "model." + part.substring(0, part.indexOf(':')) + " is set but model.external");
   }
 
   @ParameterizedTest
@@ -84,7 +84,7 @@ class ExternalConfigTest {
         "{name: w, shape: [null]}                        | a size that is missing",
         "{name: w, shape: [100000, 100000]}              | at most 2147483647 values",
         "{name: w, shape: [2], deviation: -1}            | must be positive",
-        "{name: w, shape: [2], initial: normal}          | state the deviation",
+        "{name: w, shape: [2], initial: normal}          | set the deviation",
         "{name: w, shape: [2], initial: ones, deviation: 1} | and only there",
         "{name: w, shape: [2], trainable: false}         | training must be able to change one",
         "{name: w, shape: [2]}, {name: w, shape: [3]}    | names must be unique",

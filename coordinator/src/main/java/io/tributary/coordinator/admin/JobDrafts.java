@@ -92,7 +92,7 @@ final class JobDrafts {
     }
     if (known.isEmpty()) {
       comments.add(
-          "Its stated keys were not stored, so the defaults below do not follow your changes.");
+          "The keys that it set were not stored, so the defaults below do not follow your changes.");
     }
     if (weights != null) {
       changes.put("model.initial-weights", "'" + weights + "'");

@@ -173,7 +173,7 @@ final class StudyRules {
     String study = submission.job().study();
     if (!visitor.sees(study)) {
       throw UserErrorException.refused(
-          "study is %s, but %s: state one of those as the job's study"
+          "study is %s, but %s: set one of those as the job's study"
               .formatted(study == null ? "missing" : study, visitor.limitInWords()));
     }
     new StudyModels(ledger, home, visitor).requireOwnStart(submission.job());

@@ -58,7 +58,7 @@ public record CoordinatorBackup(String directory, List<Job> jobs, List<String> n
     Path target = out.toAbsolutePath().normalize();
     if (Files.notExists(CoordinatorHome.ledger(home))) {
       throw UserErrorException.failed(
-          "no coordinator has run in home %s: start it once, or name another by --config"
+          "no coordinator has run in state directory %s: start it once, or name another by --config"
               .formatted(home));
     }
     HomeLock.requireOwner(home);
@@ -91,7 +91,7 @@ public record CoordinatorBackup(String directory, List<Job> jobs, List<String> n
     for (Path above = target; above != null; above = above.getParent()) {
       if (Files.exists(above) && above.toRealPath().startsWith(home.toRealPath())) {
         throw UserErrorException.usage(
-            "--out %s is inside the home %s: name a place outside it, best on another disk"
+            "--out %s is inside the state directory %s: name a place outside it, best on another disk"
                 .formatted(target, home));
       }
     }

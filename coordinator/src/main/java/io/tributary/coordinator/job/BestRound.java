@@ -348,7 +348,7 @@ public final class BestRound {
             + (best.round() > 0
                 ? "round " + best.round()
                 : best.outcome().equals(Exchanges.SOLVED)
-                    ? "the solved head, before round 1"
+                    ? "the fitted head, before round 1"
                     : "the initial model")
             + (best.round() < latest.round() ? ". Later rounds are not in the model." : ".")
             + (BalancedRounds.wereIn(job)

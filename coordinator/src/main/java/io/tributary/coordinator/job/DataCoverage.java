@@ -118,13 +118,13 @@ public final class DataCoverage {
       return Optional.of(
           "The job makes one pass over "
               + encoded()
-              + " to encode them, and solves the head on their vectors.");
+              + " to encode them, and fits the head on their vectors.");
     }
     return plannedTraining()
         .map(sentence ->
             sentence
                 + (Trait.ENCODES_RECORDS.holdsFor(job)
-                    ? " Before and after that, it encodes " + encoded() + " and solves the head."
+                    ? " Before and after that, it encodes " + encoded() + " and fits the head."
                     : "")
                 + fittedRounds());
   }

@@ -87,10 +87,10 @@ public final class Forecast {
       return machine;
     }
     return (Trait.ENCODES_RECORDS.holdsFor(job)
-            ? "state model.tuning.kind: head-only (roughly "
+            ? "set model.tuning.kind: head-only (roughly "
                 + Durations.roughly(Math.round(secondsOfPass))
                 + "), "
-            : "state rounds and local.steps to read only a part of the data, ")
+            : "set rounds and local.steps to read only a part of the data, ")
         + machine;
   }
 }

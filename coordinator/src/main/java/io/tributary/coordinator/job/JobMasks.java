@@ -100,14 +100,14 @@ public final class JobMasks {
       try {
         if (!Members.verified(statement, job.runId(), verifier).getSite().equals(site.value())
             || statements.containsKey(key)) {
-          return Optional.of("it states the key of another site");
+          return Optional.of("it announces the key of another site");
         }
       } catch (StatementException e) {
         return Optional.of(e.getMessage());
       }
       if (known.size() >= MAX_KEYS) {
         return Optional.of(
-            "it has stated " + MAX_KEYS + " keys in this run already: keep its home");
+            "it has announced " + MAX_KEYS + " keys in this run already: keep its state directory");
       }
       ledger.keepMask(
           job.runId(),
@@ -229,7 +229,7 @@ public final class JobMasks {
               "site "
                   + site
                   + " has masked for another model, job or committee, or with a key that it has"
-                  + " not stated: its update would spoil the sum");
+                  + " not announced: its update would spoil the sum");
         });
   }
 

@@ -470,7 +470,7 @@ public final class JobRunner {
   private String failure(String why) {
     return stageInWork()
             .filter(Stage::isExchange)
-            .map(stage -> stage.exchange() > 0 ? "solving the head" : "counting the classes")
+            .map(stage -> stage.exchange() > 0 ? "fitting the head" : "counting the classes")
             .orElse("round " + jobRound())
         + " failed: "
         + why;

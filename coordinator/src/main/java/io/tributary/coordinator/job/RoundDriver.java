@@ -231,7 +231,7 @@ final class RoundDriver extends Phase implements OpenRound {
     }
     List<SiteName> lost =
         chosen.orElseThrow().stream().filter(site -> !left.contains(site)).sorted().toList();
-    LOG.warn("job={} the solve goes on without {}", context.runId(), lost);
+    LOG.warn("job={} fitting the head goes on without {}", context.runId(), lost);
     chosen = Optional.of(Set.copyOf(left));
     for (String key : List.of("quorum", "cohort", "target")) {
       plan = Kinds.with(plan, key, left.size());
@@ -484,7 +484,7 @@ final class RoundDriver extends Phase implements OpenRound {
   private String name() {
     return model.next().isExchange()
         ? (model.next().stage().exchange() > 0
-            ? "an exchange that solves the head"
+            ? "an exchange that fits the head"
             : "the count of the classes")
         : "round " + model.next().round();
   }

@@ -17,7 +17,7 @@ final class LedgerFailures {
   private static final int PRIMARY_CODE_BITS = 0xff;
 
   private static final String RESTORE =
-      "stop the coordinator, keep a copy of the home, and restore FILE together with FILE-wal from"
+      "stop the coordinator, keep a copy of the state directory, and restore FILE together with FILE-wal from"
           + " one backup, or choose another `home`; the models under runs/ are separate files and"
           + " stay valid. Nothing was deleted";
 
@@ -120,7 +120,7 @@ final class LedgerFailures {
             + "): it holds the newest changes of "
             + name(file)
             + ", updates that were accepted among them, and must not be deleted. Put it back from a"
-            + " mirror or snapshot of the same instant; or leave this home as it is, choose another"
+            + " mirror or snapshot of the same instant; or leave this state directory as it is, choose another"
             + " `home` and give the job another name: it may start from the newest model under"
             + " runs/. Nothing was changed or deleted");
   }

@@ -178,7 +178,8 @@ final class LedgerFile {
     requireBody();
     if (!Files.exists(file)) {
       throw new UserErrorException(
-          Kind.FAILED, "there is no ledger " + file + ": name the home of a coordinator");
+          Kind.FAILED,
+          "there is no ledger " + file + ": name the state directory of a coordinator");
     }
     try {
       requireSoundLog();

@@ -129,7 +129,7 @@ final class JobCharts {
               .before()
               .map(first -> first.all().value(measure))
               .map(value ->
-                  " Round 0 has the solved head. Before that, the %s was %s."
+                  " Round 0 has the fitted head. Before that, the %s was %s."
                       .formatted(measure.head(job), Sheet.number(value)))
               .orElse("");
     }

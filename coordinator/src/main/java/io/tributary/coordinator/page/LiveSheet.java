@@ -286,7 +286,7 @@ public final class LiveSheet {
 
   private Cell phase(JobStatus status) {
     if (status.headExchange() != null) {
-      return Cell.of("solving the head, exchange " + status.headExchange());
+      return Cell.of("fitting the head, exchange " + status.headExchange());
     }
     long in =
         status.sites().stream()

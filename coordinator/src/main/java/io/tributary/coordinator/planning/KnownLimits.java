@@ -24,7 +24,7 @@ record KnownLimits(Facts.Site site) {
   /** A site may also allow a job by its name, which it does not tell. */
   Optional<String> objection(JobSpec job) {
     if (givesNoExactSums(job)) {
-      return Optional.of(NO_EXACT_SUMS + ": state local.head: trained");
+      return Optional.of(NO_EXACT_SUMS + ": set local.head: trained");
     } else if (of(job).anyMatch(limits -> lacks(limits.getJobsList(), FileDigests.naming(job)))) {
       return Optional.of("its policy.jobs lacks this job's digest");
     }

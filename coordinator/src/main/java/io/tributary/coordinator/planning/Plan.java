@@ -43,7 +43,7 @@ public sealed interface Plan {
   record Alternative(String action, String keys, Submission job) {
     /** Tells a person how to take an alternative. */
     public static String advice(String action, String keys) {
-      return "alternative: %s. For that, state `%s`.".formatted(action, keys);
+      return "alternative: %s. For that, set `%s`.".formatted(action, keys);
     }
   }
 

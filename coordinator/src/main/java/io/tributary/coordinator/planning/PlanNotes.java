@@ -36,7 +36,7 @@ final class PlanNotes {
   }
 
   void notPooled(String why) {
-    notPooled = "Secure aggregation would let them take part in the solve, but " + why + ".";
+    notPooled = "Secure aggregation would let them take part in the fit, but " + why + ".";
   }
 
   /** Names the sites for which a table's model is trained in place of solved. */

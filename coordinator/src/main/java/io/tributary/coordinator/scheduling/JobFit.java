@@ -33,7 +33,7 @@ final class JobFit {
       JobSpec job, WireLimits limits, long usableDiskBytes, Optional<RemoteSum> remote) {
     if (job.algorithm() != null && job.algorithm().lacksSites()) {
       throw UserErrorException.usage(
-          "algorithm.sites is missing: %s needs the number of all sites that will ever train for this job; state it"
+          "algorithm.sites is missing: %s needs the number of all sites that will ever train for this job; set it"
               .formatted(job.algorithmUsed().name()));
     }
     Layout layout = job.modelConfig().layout();
@@ -68,8 +68,8 @@ final class JobFit {
     if (diskBytes > usableDiskBytes) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          ("a round needs %s bytes of disk (%s updates of %s bytes and %s models%s) but the home's"
-                  + " disk has %s: make room, lower round.cohort or choose another home")
+          ("a round needs %s bytes of disk (%s updates of %s bytes and %s models%s) but the state directory's"
+                  + " disk has %s: make room, lower round.cohort or choose another state directory")
               .formatted(
                   Math.round(diskBytes),
                   sites,

@@ -72,7 +72,7 @@ record JobIntake(
     }
     if (job.compareAfter() != null && ledger.jobNamed(ComparisonJob.nameAfter(job)).isPresent()) {
       throw refused(
-          "this home already has a job %s, which is the name of this job's comparison: give the new one another name"
+          "this state directory already has a job %s, which is the name of this job's comparison: give the new one another name"
               .formatted(ComparisonJob.nameAfter(job)));
     }
   }
@@ -156,7 +156,7 @@ record JobIntake(
 
   private UserErrorException nameTaken(JobSpec job) {
     return refused(
-        "this home already has a job %s, %s: give the new one another name"
+        "this state directory already has a job %s, %s: give the new one another name"
             .formatted(job.name(), described.apply(ledger.jobNamed(job.name()).orElseThrow())));
   }
 
@@ -169,7 +169,7 @@ record JobIntake(
         && !AnalysisProgram.inNewestFormat(fitted)
             .equals(AnalysisProgram.inNewestFormat(row.spec()))) {
       throw refused(
-          ("this home already has a job %s that is not the same as this one, %s: give the new one"
+          ("this state directory already has a job %s that is not the same as this one, %s: give the new one"
                   + " another name or choose another `home` in the configuration")
               .formatted(row.name(), described.apply(row)));
     }

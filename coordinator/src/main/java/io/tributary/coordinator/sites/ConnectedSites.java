@@ -131,7 +131,7 @@ public final class ConnectedSites {
       room.complete(null);
     } else if (timer.nowMillis() >= untilMillis) {
       LOG.warn(
-          "site={} at {} does not answer: another home, at {}, takes its place",
+          "site={} at {} does not answer: another state directory, at {}, takes its place",
           caller.site(),
           first.address(),
           caller.address());
@@ -158,7 +158,7 @@ public final class ConnectedSites {
   private static ProtocolException occupied(SiteName site, Link first) {
     return new ProtocolException(
         RefusalCode.REFUSAL_CODE_ALREADY_CONNECTED,
-        ("site %s is connected from %s with another home: stop the agent there, or give this one a"
+        ("site %s is connected from %s with another state directory: stop the agent there, or give this one a"
                 + " certificate of its own")
             .formatted(site, first.address()));
   }

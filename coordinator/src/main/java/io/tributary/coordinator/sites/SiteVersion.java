@@ -44,7 +44,7 @@ public record SiteVersion(List<String> capabilities) {
               job -> job.model().base() != null && job.model().base().chatTemplate() != null,
               "its client runs no chat template: it must upgrade to "
                   + Caller.CHAT_TEMPLATES
-                  + ", or the job must state model.chat-format"),
+                  + ", or the job must set model.chat-format"),
           new Need(
               Caller.COMPARISONS,
               job -> job.compare() != null,
@@ -60,7 +60,7 @@ public record SiteVersion(List<String> capabilities) {
           new Need(
               Caller.SOLVED_HEADS,
               job -> job.method().solvesHead(),
-              "its own trainer cannot solve a head: state local.head: trained"));
+              "its own trainer cannot fit a head from sums: set local.head: trained"));
 
   /** Why the site is left out of a job. */
   public Optional<String> objection(JobSpec job) {

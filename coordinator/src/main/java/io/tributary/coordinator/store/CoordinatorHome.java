@@ -74,7 +74,7 @@ public final class CoordinatorHome implements AutoCloseable {
           .ifPresent(type ->
               LoggerFactory.getLogger(CoordinatorHome.class)
                   .warn(
-                      "home {} is on a network file system ({}), where SQLite's write-ahead log is not safe and the ledger can be damaged: move it to a local disk or a block volume",
+                      "the state directory {} is on a network file system ({}), where SQLite's write-ahead log is not safe and the ledger can be damaged: move it to a local disk or a block volume",
                       directory,
                       type));
       opened = true;
@@ -82,7 +82,7 @@ public final class CoordinatorHome implements AutoCloseable {
     } catch (IOException e) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          "home "
+          "the state directory "
               + directory
               + " cannot be used ("
               + e
@@ -115,14 +115,14 @@ public final class CoordinatorHome implements AutoCloseable {
           UserErrorException.Kind.REFUSED,
           layout
               + " is damaged, or not a coordinator's: no version of Tributary writes what it says."
-              + " If this is the coordinator's home, "
+              + " If this is the coordinator's state directory, "
               + MAKE_ANEW);
     }
     int version = Integer.parseInt(written.group(1));
     if (version < LAYOUT_VERSION) {
       throw new UserErrorException(
           UserErrorException.Kind.REFUSED,
-          "home "
+          "the state directory "
               + home
               + " is of layout version 1, of a Tributary that could not go on after a restart;"
               + " nothing in it was changed, and `tributary generate --model "
@@ -132,7 +132,7 @@ public final class CoordinatorHome implements AutoCloseable {
     if (version > LAYOUT_VERSION) {
       throw new UserErrorException(
           UserErrorException.Kind.REFUSED,
-          "home "
+          "the state directory "
               + home
               + " is of layout version "
               + version
@@ -164,7 +164,7 @@ public final class CoordinatorHome implements AutoCloseable {
                   + directory
                   + ": it has lost what it knew, or is an older copy. Restore ledger.db together"
                   + " with ledger.db-wal and ledger.db-promises from one backup; or, to start"
-                  + " without that job, move its directory out of the home. Nothing was changed or"
+                  + " without that job, move its directory out of the state directory. Nothing was changed or"
                   + " deleted");
         }
       }

@@ -45,7 +45,7 @@ public record DeletedJobs(Path home) {
   /** The answer to whoever needs the files of such a job. */
   public static UserErrorException refusal(String job) {
     return UserErrorException.refused(
-        "the files of job %s were deleted: its model or result may still be in a backup, or under finished/ in the home of a site that took part"
+        "the files of job %s were deleted: its model or result may still be in a backup, or under finished/ in the state directory of a site that took part"
             .formatted(job));
   }
 

@@ -139,7 +139,7 @@ public final class ImportedModels {
                     + digest
                     + " but no model in "
                     + directory
-                    + " has that digest, nor is it the newest of a job of this home: put it"
+                    + " has that digest, nor is it the newest of a job of this state directory: put it"
                     + " there with tributary model import --out "
                     + directory.resolve("NAME")
                     + " --from SOURCE"));

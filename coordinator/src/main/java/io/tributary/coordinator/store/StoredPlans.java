@@ -129,7 +129,7 @@ public final class StoredPlans {
     return job.method() != Method.BALANCED_ROUNDS
         && BalancedRounds.wereIn(job)
         && read(row.runId() + ".stated")
-            .map(json -> ConfigReader.readJson(json, JsonNode.class, "the stated keys"))
+            .map(json -> ConfigReader.readJson(json, JsonNode.class, "the keys that the job set"))
             .filter(stated -> stated.path("format").asInt() == 1)
             .isPresent();
   }

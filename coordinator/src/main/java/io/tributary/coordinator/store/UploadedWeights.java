@@ -67,7 +67,7 @@ public final class UploadedWeights {
     ExternalConfig network = job.model().external();
     if (digest == null || network == null) {
       throw UserErrorException.usage(
-          "initial weights are uploaded for a job with model.external and model.initial-weights: state both");
+          "initial weights are uploaded for a job with model.external and model.initial-weights: set both");
     }
     return settle(ModelDescription.of(job.name(), 0, digest, network), Optional.empty());
   }

@@ -75,7 +75,7 @@ public final class HomeJobs implements JobReader {
     if (!Files.exists(CoordinatorHome.ledger(home))) {
       throw new UserErrorException(
           UserErrorException.Kind.FAILED,
-          ("no coordinator runs in home %s, and none has left a ledger there: start one, or name"
+          ("no coordinator runs in state directory %s, and none has left a ledger there: start one, or name"
                   + " another `home`")
               .formatted(home));
     }

@@ -34,7 +34,7 @@ public final class JobResults {
           models
               + " lacks the result "
               + digest
-              + ": restore it from a backup, or from finished/ in a site's home");
+              + ": restore it from a backup, or from finished/ in a site's state directory");
     }
     return AnalysisReport.in(models)
         .orElseThrow(() ->

@@ -46,7 +46,7 @@ public record JobSites(List<String> taking, SortedMap<String, String> missing) {
             missing.put(
                 site,
                 cameAfterMasks(ledger, job, answer.site())
-                    ? "it came after the first masked total, so the solve left it out, and only a later job can take it"
+                    ? "it came after the first masked total, so the fit left it out, and only a later job can take it"
                     : "it accepted, but was away, late or not drawn in every round");
           } else {
             taking.add(site);

@@ -118,7 +118,7 @@ public final class ModelNotes {
             .toList();
     if (!discarded.isEmpty() && inModel.isEmpty() && keptInitialModel(job)) {
       warn.accept(
-          "The job has not changed the model, because no round had a better validation loss than the initial model. Give the sites more records, lower local.learning-rate, or state `keep: last`.");
+          "The job has not changed the model, because no round had a better validation loss than the initial model. Give the sites more records, lower local.learning-rate, or set `keep: last`.");
     } else if (!discarded.isEmpty()) {
       warn.accept(
           "These sites sent sums or updates that were discarded, so they have not trained the model: "
@@ -146,7 +146,7 @@ public final class ModelNotes {
     return solves.isEmpty() || late.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "These sites came after the first masked total, so they trained only the adapters, and the head's solve left them out: %s."
+            "These sites came after the first masked total, so they trained only the adapters, and the head's fit left them out: %s."
                 .formatted(Attendance.names(List.copyOf(late))));
   }
 

@@ -134,7 +134,9 @@ public final class SiteShares {
         .map(why -> "No share of the weight is given: " + why + ".")
         .orElse(
             "A site's share is its part of each round's total weight, after all cuts, averaged over the rounds that are in the model."
-                + (Trait.EXTRA_STEPS.holdsFor(job) ? " It does not cover the solved head." : ""));
+                + (Trait.EXTRA_STEPS.holdsFor(job)
+                    ? " It does not cover the head, which is fitted from sums."
+                    : ""));
   }
 
   /** The heads of the columns that {@link #cells} fills. */

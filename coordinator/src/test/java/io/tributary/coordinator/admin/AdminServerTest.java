@@ -247,7 +247,7 @@ class AdminServerTest {
   void theClientSaysThatNoCoordinatorRuns() {
     assertThatThrownBy(() -> new AdminClient(home.resolve("other")).status())
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("no coordinator runs in home");
+        .hasMessageContaining("no coordinator runs in state directory");
   }
 
   @Test

@@ -257,7 +257,7 @@ class CoordinatorCoreTest {
         new CoordinatorCore.Options(1, 100, false, SpoolEncryption.NONE, false, () -> 1_000));
     assertThatThrownBy(() -> now(core.jobs().submit(job("large"))))
         .isInstanceOf(UserErrorException.class)
-        .hasMessageContaining("but the home's disk has 1000");
+        .hasMessageContaining("but the state directory's disk has 1000");
     assertThat(ledger.jobs()).isEmpty();
   }
 

@@ -152,7 +152,7 @@ class SiteAdmissionTest {
       refused(
           second,
           RefusalCode.REFUSAL_CODE_ALREADY_CONNECTED,
-          "site north is connected from 10.0.0.1:4711 with another home: stop the agent there");
+          "site north is connected from 10.0.0.1:4711 with another state directory: stop the agent there");
     }
     assertThat(first.isOpen()).isTrue();
   }

@@ -138,7 +138,7 @@ class ImportedModelsTest {
     ImportedModels.of(home).require(classifier(start, "[urgent, later]"));
     ImportedModels.of(home).require(classifier(start, "[ham, spam]"));
     assertThatThrownBy(() -> ImportedModels.of(home).require(classifier(start, "[later, urgent]")))
-        .hasMessageContaining("answers [urgent, later]: state that order");
+        .hasMessageContaining("answers [urgent, later]: use that order");
   }
 
   private static JobSpec classifier(String more, String classes) {

@@ -76,13 +76,13 @@ public record ServerFunctions(
           !List.of(AggregationRules.DEFAULT, AggregationRules.UNBOUNDED).contains(job.aggregation())
               && !((stated.isCopy() || !stated.states("aggregation"))
                   && job.method() == Method.BALANCED_ROUNDS),
-          "the job states aggregation, and aggregate= would replace it: leave one of them out");
+          "the job sets aggregation, and aggregate= would replace it: leave one of them out");
       named = named.withAggregation(new AggregationRules(new Custom(aggregate)));
     }
     if (serverStep != null) {
       refuse(
           !job.server().equals(ServerRules.DEFAULT) && stated.choseServerOf(job),
-          "the job states server, and server_step= would replace it: leave one of them out");
+          "the job sets server, and server_step= would replace it: leave one of them out");
       named = named.withServer(ServerRules.of(new Custom(serverStep)));
     }
     return named;

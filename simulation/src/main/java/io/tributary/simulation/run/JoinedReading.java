@@ -42,8 +42,7 @@ final class JoinedReading {
     }
     boolean labelled = !job.model().textConfig().head().languageModel();
     if (joined.format() == null && Files.isDirectory(Path.of(joined.path()))) {
-      return warning(
-          stated, "texts in columns", "state data.format and its columns in client.yaml");
+      return warning(stated, "texts in columns", "set data.format and its columns in client.yaml");
     }
     return joined.text() == null || (labelled && joined.label() == null)
         ? warning(
@@ -75,7 +74,7 @@ final class JoinedReading {
       return warning(
           simulated,
           "a table",
-          "state data.format: %s in client.yaml, without data.text and data.image"
+          "set data.format: %s in client.yaml, without data.text and data.image"
               .formatted(simulated.format()));
     }
     if (simulated.format() != DataFormat.JSON_LINES || job.protectsRecords()) {

@@ -289,7 +289,7 @@ final class ScenarioData {
         && job.model().head().pairs() == null
         && corpus.looksLikePairs()) {
       listener.warning(
-          "the two text columns are joined into one text: to read them as a pair, the job must state data.pairs: true");
+          "the two text columns are joined into one text: to read them as a pair, the job must set data.pairs: true");
     }
     Require.that(
         sites != null || !labelled || !corpus.isByLabel(JobCorpus.wholeLabels(job)),

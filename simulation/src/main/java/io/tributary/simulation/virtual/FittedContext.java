@@ -60,8 +60,8 @@ public final class FittedContext {
   public static Optional<String> warning(JobSpec job, JobSpec longer, boolean taken) {
     String effect =
         taken
-            ? "this run has model.context-length: %d. State that in the job before real sites run it"
-            : "they are cut or left out, here as at real sites. To read them, state model.context-length: %d";
+            ? "this run has model.context-length: %d. Set that in the job before real sites run it"
+            : "they are cut or left out, here as at real sites. To read them, set model.context-length: %d";
     return longer.equals(job)
         ? Optional.empty()
         : Optional.of(

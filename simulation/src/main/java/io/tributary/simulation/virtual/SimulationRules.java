@@ -165,7 +165,7 @@ public final class SimulationRules {
             100 * chance,
             job.round().maxAttempts(),
             any
-                ? "state --quorum " + reachable + " or less, or lower --dropout"
+                ? "give --quorum " + reachable + " or less, or lower --dropout"
                 : "lower --dropout, ask more sites by --cohort, or raise round.max-attempts"));
   }
 

@@ -181,7 +181,7 @@ class ClusterTest {
 
   /** So many dropouts end a masked solve, and the rounds then train the head. */
   @ParameterizedTest
-  @CsvSource({"0.05, '', was solved", "0.88, 'privacy: {masked: true}', not solved"})
+  @CsvSource({"0.05, '', was fitted", "0.88, 'privacy: {masked: true}', not fitted"})
   @Tag("slow")
   void aJobThatSolvesItsHeadGivesTheModelOfOneMachine(double dropout, String keys, String outcome)
       throws IOException {

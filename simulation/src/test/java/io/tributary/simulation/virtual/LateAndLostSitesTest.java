@@ -134,7 +134,7 @@ class LateAndLostSitesTest extends Consortium {
     completes("job");
 
     assertThat(totals()).containsExactly("abc");
-    assertThat(shown("job").job().missingSites().get("d")).contains("the solve left it out");
+    assertThat(shown("job").job().missingSites().get("d")).contains("the fit left it out");
   }
 
   @Test

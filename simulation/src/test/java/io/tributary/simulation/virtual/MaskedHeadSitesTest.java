@@ -63,7 +63,7 @@ class MaskedHeadSitesTest extends Consortium {
     completes("job");
 
     assertThat(sitesOfStep(ledger.head(row().runId()).orElseThrow().round())).isEqualTo("abc");
-    assertThat(notes("job")).contains("the head's solve left them out: d.");
+    assertThat(notes("job")).contains("the head's fit left them out: d.");
   }
 
   @Test
@@ -73,7 +73,7 @@ class MaskedHeadSitesTest extends Consortium {
     completes("job");
 
     assertThat(totals()).containsExactly("abc");
-    assertThat(shown("job").job().missingSites().get("d")).contains("the solve left it out");
+    assertThat(shown("job").job().missingSites().get("d")).contains("the fit left it out");
   }
 
   @Test
@@ -88,6 +88,6 @@ class MaskedHeadSitesTest extends Consortium {
     completes("job");
 
     assertThat(totals()).containsExactly("abcd", "abc");
-    assertThat(logged()).doesNotContain("not solved");
+    assertThat(logged()).doesNotContain("not fitted");
   }
 }

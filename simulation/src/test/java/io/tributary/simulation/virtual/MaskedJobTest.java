@@ -271,7 +271,7 @@ class MaskedJobTest extends VirtualFederation {
         body.setMembers(
             0, body.getMembers(0).toBuilder().setPublicKey(body.getMembers(1).getPublicKey())));
     play(job(4, ""), 4);
-    assertNothingLeft("not what its members have stated");
+    assertNothingLeft("not what its members have announced");
   }
 
   @Test

@@ -71,7 +71,8 @@ class RefusedSumsTest extends Consortium {
   @Test
   void aConnectedSiteMakesTheModelTrainedWithTheValuesThatSitesAdded() {
     assertRuns(job(), false, "a", "b", "c", "d");
-    assertThat(notes("job")).contains("in place of solving it, because of the policy of d");
+    assertThat(notes("job"))
+        .contains("in place of fitting it from sums, because of the policy of d");
   }
 
   @Test
@@ -105,7 +106,7 @@ class RefusedSumsTest extends Consortium {
     time.advance(1_000);
 
     assertThat(planOf(job()).away().get("d"))
-        .contains("allows no exact sums of a table: state local.head: trained");
+        .contains("allows no exact sums of a table: set local.head: trained");
     assertRuns(job(), true, "a", "b", "c");
   }
 }

@@ -62,7 +62,7 @@ class SimulationRulesTest {
     assertThatThrownBy(() -> fit(9, 0.9, null, 9))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("--dropout is 0.9 and the quorum is 9 of 9")
-        .hasMessageMatching(".*state --quorum [1-8] or less.*");
+        .hasMessageMatching(".*give --quorum [1-8] or less.*");
     assertThatThrownBy(() -> fit(1, 0.99, null, null))
         .isInstanceOf(UserErrorException.class)
         .hasMessageContaining("ask more sites by --cohort");

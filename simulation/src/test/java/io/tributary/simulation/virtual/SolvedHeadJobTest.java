@@ -188,7 +188,7 @@ class SolvedHeadJobTest extends VirtualFederation {
     int incomplete = lose("d", 0, 4);
     assertCompletesAndReplays();
     assertThat(offered.get(incomplete + 1).kind()).isEqualTo(Stage.Kind.TUNING);
-    assertThat(records().get(1).reason()).contains("solved in 4 exchanges, with a ridge of 100");
+    assertThat(records().get(1).reason()).contains("fitted in 4 exchanges, with a ridge of 100");
     assertThat(records().get(3).reason())
         .contains(masked ? "a site was lost" : "much of a class was away");
     assertThat(models().get(offered.lastKey())).isEqualTo(models().get(offered.lastKey() - 1));
@@ -218,7 +218,7 @@ class SolvedHeadJobTest extends VirtualFederation {
         .isCloseTo(2 * job.round().rejoinGraceMillis(), within(10_000L));
     assertCompletesAndReplays();
     assertThat(offered.get(incomplete + 1).isCensus()).isTrue();
-    assertThat(records().get(1).reason()).contains("the head was solved");
+    assertThat(records().get(1).reason()).contains("the head was fitted");
     assertThat(offered.lastEntry().getValue()).isEqualTo(new Stage(Stage.Kind.CENSUS, 2, 1));
   }
 
@@ -308,7 +308,7 @@ class SolvedHeadJobTest extends VirtualFederation {
     policy =
         Kinds.with(Kinds.with(policy, "max-rounds", 2), "max-bytes", 2 * job.sizes().updateBytes());
     assertThat(play(Kinds.with(job, "name", "large"), 4)).startsWith("FAILED");
-    assertThat(logged()).contains("with the sums that solve its head");
+    assertThat(logged()).contains("with the sums that fit its head");
     assertThat(said).noneMatch(Envelope::hasUploadOffer);
     policy =
         Kinds.with(

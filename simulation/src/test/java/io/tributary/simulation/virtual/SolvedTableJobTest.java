@@ -230,7 +230,7 @@ class SolvedTableJobTest extends VirtualFederation {
     complete(job(TWO, ""), 5);
     assertThat(row().spec().round().cohort()).isEqualTo(5);
     assertThat(JobMethod.name(row().spec()))
-        .hasValue("a linear model that is solved as on pooled data");
+        .hasValue("a linear model that is fitted as on pooled data");
     assertThat(ledger.contributors(row().runId())).hasSize(5);
   }
 
@@ -255,7 +255,7 @@ class SolvedTableJobTest extends VirtualFederation {
     complete(job(TWO, "round: {cohort: 3}\nprivacy: {masked: false}"), 3);
     assertThat(row().spec().method().solvesHead()).isFalse();
     assertThat(ledger.contributors(row().runId())).hasSize(3);
-    assertThat(logged()).contains("in place of solving it", "for exact sums: c.");
+    assertThat(logged()).contains("in place of fitting it", "for exact sums: c.");
   }
 
   @Test
@@ -264,7 +264,8 @@ class SolvedTableJobTest extends VirtualFederation {
     policy = SitePolicy.builder().statistics(false).build();
     complete(job(TWO, ""), 3);
     assertThat(row().spec().method().solvesHead()).isFalse();
-    assertThat(logged()).contains("in place of solving it, because of the policy of a, b, c");
+    assertThat(logged())
+        .contains("in place of fitting it from sums, because of the policy of a, b, c");
   }
 
   @Test
@@ -283,9 +284,9 @@ class SolvedTableJobTest extends VirtualFederation {
   @CsvSource(
       delimiter = '|',
       value = {
-        "rounds: 7|7|the job states rounds",
-        "local: {steps: 5}|20|the job states local.steps",
-        "local: {head: trained}|20|the job states local.head: trained",
+        "rounds: 7|7|the job sets rounds",
+        "local: {steps: 5}|20|the job sets local.steps",
+        "local: {head: trained}|20|the job sets local.head: trained",
         "aggregation: {rule: median}|20|aggregation.rule median works on the updates"
       })
   void aJobThatSaysHowToTrainIsTrainedAndSaysWhy(String more, int rounds, String why) {
@@ -313,7 +314,7 @@ class SolvedTableJobTest extends VirtualFederation {
     assertThat(time.runUntil(() -> row().state() != JobState.QUEUED)).isTrue();
 
     assertThat(row().spec().method().solvesHead()).isTrue();
-    assertThat(logged()).doesNotContain("in place of solving it");
+    assertThat(logged()).doesNotContain("in place of fitting it");
   }
 
   @ParameterizedTest

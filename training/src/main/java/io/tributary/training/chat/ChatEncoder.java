@@ -309,7 +309,7 @@ public final class ChatEncoder implements AutoCloseable {
       throw new IllegalArgumentException("an encoder-decoder calls no tools: take a decoder");
     } else if (Message.useTools(messages) && syntax.notation().isEmpty()) {
       throw new IllegalArgumentException(
-          "the job has no format for the tools of %s (%s): state model.chat-format: plain or chatml for the common one"
+          "the job has no format for the tools of %s (%s): set model.chat-format: plain or chatml for the common one"
               .formatted(name, syntax.whyNoCalls()));
     }
   }

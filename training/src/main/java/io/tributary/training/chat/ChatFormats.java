@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class ChatFormats {
   private static final Logger LOG = LoggerFactory.getLogger(ChatFormats.class);
   private static final String ADVICE =
-      ": state model.chat-format in the job, such as plain (docs/reference/conversations.md)";
+      ": set model.chat-format in the job, such as plain (docs/reference/conversations.md)";
 
   private ChatFormats() {}
 
@@ -37,7 +37,7 @@ public final class ChatFormats {
     if (model.stack() != Stack.DECODER || !model.head().languageModel()) {
       if (stated != null) {
         throw job.refused(
-            "model.chat-format is stated, but only a decoder that writes text has one: leave it out");
+            "model.chat-format is set, but only a decoder that writes text has one: leave it out");
       }
       return model;
     }

@@ -41,7 +41,7 @@ final class OnnxModel implements ModelExport.Plan {
     }
     if (table.features().stream().anyMatch(feature -> feature.scale() != null)) {
       throw UserErrorException.usage(
-          "the model has columns with scale: site: export the one under finished/ in that site's home");
+          "the model has columns with scale: site: export the one under finished/ in that site's state directory");
     }
     model = table;
   }

@@ -176,7 +176,7 @@ final class Repository {
                             + " if the model is private, %s")
                         .formatted(endpoint, status, access);
                 case 407 ->
-                    "the proxy wants a valid login. State it as http://USER:PASSWORD@HOST:PORT";
+                    "the proxy wants a valid login. Write it as http://USER:PASSWORD@HOST:PORT";
                 case 429 ->
                     "%s throttles these requests. Try again in %s"
                         .formatted(endpoint, Durations.of(Backoff.asked(response)));
@@ -187,7 +187,7 @@ final class Repository {
 
   private HubException noHub(String missing) {
     return HubException.unavailable(
-        "%s states no %s. Check that HF_ENDPOINT names a hub or its mirror"
+        "%s gives no %s. Check that HF_ENDPOINT names a hub or its mirror"
             .formatted(endpoint, missing));
   }
 

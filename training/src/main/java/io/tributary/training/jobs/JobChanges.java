@@ -58,7 +58,7 @@ public final class JobChanges {
         throw UserErrorException.usage(
             "--unset "
                 + key
-                + ": the job does not state that key, and has no default for it; leave it out, or check its spelling");
+                + ": the job does not set that key, and has no default for it; leave it out, or check its spelling");
       }
     }
     StatedJob edited = EditedJobs.of(source, unset, set, "the cloned job");

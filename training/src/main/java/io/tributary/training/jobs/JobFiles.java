@@ -180,9 +180,7 @@ public final class JobFiles {
   private static BaseImport fromDirectory(UnresolvedJob job, Path directory, Path ofJob) {
     if (job.revision() != null) {
       throw job.refused(
-          "model.revision is stated but model.from is the directory "
-              + directory
-              + ": leave it out");
+          "model.revision is set but model.from is the directory " + directory + ": leave it out");
     }
     ModelDirectory ours = ModelDirectory.at(directory);
     if (Files.exists(ours.path().resolve(ModelDirectory.DESCRIPTION_FILE))) {

@@ -26,7 +26,7 @@ public final class GpuSupport {
             : problem();
     if (problem.isPresent()) {
       throw UserErrorException.failed(
-          "this site has a CUDA build but no working GPU, because %s: run `tributary doctor` there, or state training: {backend: cpu} in its file, and start it again"
+          "this site has a CUDA build but no working GPU, because %s: run `tributary doctor` there, or set training: {backend: cpu} in its file, and start it again"
               .formatted(problem.get()));
     }
   }

@@ -95,7 +95,7 @@ public final class AdapterConfig {
           "alpha_pattern", "only plain names of modules with numbers are read: " + ADVICE);
     }
     if (base().isBlank()) {
-      throw refusedBase("an adapter needs its base: state it there");
+      throw refusedBase("an adapter needs its base: name it there");
     }
   }
 

@@ -173,7 +173,7 @@ class ModelFromTest {
             .containsExactly(new int[] {2}, new int[] {lower ? 5 : 6, 7, 1}, new int[] {3});
       }
     }
-    assertThatThrownBy(() -> job("from: m", "")).hasMessageContaining("state data.classes");
+    assertThatThrownBy(() -> job("from: m", "")).hasMessageContaining("set data.classes");
   }
 
   @Test

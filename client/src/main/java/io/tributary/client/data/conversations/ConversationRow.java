@@ -103,7 +103,7 @@ public final class ConversationRow {
         if (turn.text().indexOf('\0') >= 0) { // as in UTF-16 that is read as UTF-8
           throw turn.place()
               .at("")
-              .error("holds a NUL character: state data.encoding, or mend the row");
+              .error("holds a NUL character: set data.encoding, or mend the row");
         }
       }
       return Dialogue.of(messages, tools);

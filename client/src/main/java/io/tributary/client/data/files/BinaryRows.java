@@ -86,7 +86,7 @@ public final class BinaryRows implements RawRow.Source, Closeable {
     try (BinaryRows binary = open(file, source).orElse(null)) {
       if (binary != null) {
         throw new BadTextException(
-            "is a table (%s) but is read as %s: state data.format: csv, or move it away"
+            "is a table (%s) but is read as %s: set data.format: csv, or move it away"
                 .formatted(binary.description(), source.format()));
       }
     }
@@ -126,7 +126,7 @@ public final class BinaryRows implements RawRow.Source, Closeable {
           empty.note(line, true);
         } else if (rows.isHidden() && readsHidden == null) {
           throw new IOException(
-              "row %d is hidden or filtered out: state data.hidden-rows: false (--hidden-rows false) to leave such rows out, or true to read them"
+              "row %d is hidden or filtered out: set data.hidden-rows: false (--hidden-rows false) to leave such rows out, or true to read them"
                   .formatted(line));
         } else {
           return row;

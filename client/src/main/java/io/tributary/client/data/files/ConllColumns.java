@@ -86,7 +86,7 @@ public record ConllColumns(
       throw new BadTextException(
           "has "
               + width
-              + " columns, and none with tags such as B-PER: state the number of the tags' column as data.label (--label)");
+              + " columns, and none with tags such as B-PER: set the number of the tags' column as data.label (--label)");
     }
     return width == 1 ? -1 : width - 1;
   }

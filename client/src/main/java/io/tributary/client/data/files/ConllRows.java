@@ -44,7 +44,7 @@ public final class ConllRows {
       if (source.label() == null && columns.candidates().size() > 1) {
         warnings.warn(
             file,
-            "several columns hold tags, and column %d is read: state its number as data.label (--label) to confirm or change that"
+            "several columns hold tags, and column %d is read: set its number as data.label (--label) to confirm or change that"
                 .formatted(columns.tag() + 1));
       }
       String line = lines.next();

@@ -106,7 +106,7 @@ final class CsvRows implements RawRow.Source, Closeable {
       // The parser's words are about positions; what is meant is always one of these two.
       return "quotes do not fit together: a quote in a text must be doubled and one that opens must"
           + " close; what follows in this CSV file was not read. If quotes are ordinary characters"
-          + " here, state data.quotes: false (--quotes false)";
+          + " here, set data.quotes: false (--quotes false)";
     }
     throw cause;
   }

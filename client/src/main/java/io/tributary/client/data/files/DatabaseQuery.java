@@ -79,7 +79,7 @@ public final class DatabaseQuery {
             : database.passwordEnv() != null ? System.getenv(database.passwordEnv()) : "";
     if (password == null) {
       throw DataErrors.failed(
-          "the variable that data.database.password-env names is not set: set it, or state password-file",
+          "the variable that data.database.password-env names is not set: set it, or set password-file",
           null);
     }
     AtomicReference<Statement> running = new AtomicReference<>();

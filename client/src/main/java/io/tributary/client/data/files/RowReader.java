@@ -408,12 +408,12 @@ public final class RowReader {
               + ". Is it a stray quote? Else "
               + remedy;
     } else if (width == 1) {
-      remedy += ". If a title stands above the header, state data.header-line (--header-line)";
+      remedy += ". If a title stands above the header, set data.header-line (--header-line)";
     } else if (row.width() == width + 1 && row.line() == 2) {
       remedy += ". If R has written row names, write it again with row.names = FALSE";
     } else if (row.width() == 1) {
       remedy +=
-          ". If \"%s\" is a note below the table, state data.footer-rows (--footer-rows)"
+          ". If \"%s\" is a note below the table, set data.footer-rows (--footer-rows)"
               .formatted(DataErrors.shown(List.of(row.cells())));
     }
     return "the row has %s columns but the first row has %s: %s"
@@ -429,7 +429,7 @@ public final class RowReader {
     }
     String message =
         ("a quote in column %s closes only in line %d, and the lines up to there look like rows. If it is a stray"
-                + " quote, remove it, or state data.quotes: false (--quotes false). If they are one cell, state data.quotes: true")
+                + " quote, remove it, or set data.quotes: false (--quotes false). If they are one cell, set data.quotes: true")
             .formatted(OneLine.of(names.get(column)), row.lastLine());
     if (!isTelling(row, names.size())) {
       warnings.warn(file, row.line(), message);

@@ -63,7 +63,7 @@ public final class Rows {
     }
     if (at == Vocabulary.AMBIGUOUS) {
       throw new BadTextException(
-          "has two columns " + wanted + ": rename one, or state data.header: false and numbers");
+          "has two columns " + wanted + ": rename one, or set data.header: false and numbers");
     }
     return at;
   }

@@ -68,7 +68,7 @@ public final class TableFiles {
       throw UserErrorException.usage(
           source.path()
               + " is not read as a table: name a file that ends in .csv, .tsv, .jsonl, .xlsx or .parquet,"
-              + " or state its format (csv or json-lines)");
+              + " or set its format (csv or json-lines)");
     }
     List<Path> files = FileListing.at(SourceKeys.location(source), limits);
     Path file = null;

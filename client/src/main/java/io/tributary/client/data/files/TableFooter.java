@@ -80,7 +80,7 @@ final class TableFooter implements RawRow.Source {
     foundSummary = true;
     warnings.accept(
         row,
-        what + " left out: to keep all rows as data, state data.footer-rows: 0 (--footer-rows 0)");
+        what + " left out: to keep all rows as data, set data.footer-rows: 0 (--footer-rows 0)");
   }
 
   private void readAhead() throws IOException {

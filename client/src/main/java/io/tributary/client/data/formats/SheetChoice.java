@@ -53,7 +53,7 @@ final class SheetChoice {
       throw new RefusedTableException(
           "the workbook has several sheets that could be the table ("
               + names(sheets)
-              + "): state data.sheet in the site's file, or give --sheet");
+              + "): set data.sheet in the site's file, or give --sheet");
     }
     return visible.get(0).sheet();
   }

@@ -27,7 +27,7 @@ final class BlankImages {
     return blank.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "%d of %d images show nothing, but still count. Take them out, or if a DICOM window hides them, state a fitting one by data.window in the job. %s%s"
+            "%d of %d images show nothing, but still count. Take them out, or if a DICOM window hides them, set a fitting one by data.window in the job. %s%s"
                 .formatted(
                     blank.size(),
                     images.size(),

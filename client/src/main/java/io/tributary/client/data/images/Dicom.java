@@ -225,7 +225,7 @@ final class Dicom {
   private Contrast contrast(DicomItem voi, Supplier<DoubleStream> scan, boolean negative)
       throws IOException {
     if (stated != null) {
-      return new Contrast("the stated window (" + stated + ")", stated::linear);
+      return new Contrast("the given window (" + stated + ")", stated::linear);
     }
     double centre = voi.number(CENTRE, 0);
     double width = voi.number(WIDTH, 0);

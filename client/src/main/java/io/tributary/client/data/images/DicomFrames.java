@@ -118,7 +118,7 @@ final class DicomFrames {
     require(
         pixels.limit() - needed <= (height > 1 ? (cells / height * bits + 7) / 8 : 1)
             || isZeroFrom(pixels, (int) needed),
-        "it has more pixels than its rows, columns and frames state");
+        "it has more pixels than its rows, columns and frames allow");
     boolean planes = data.whole(PLANAR) == 1;
     IntUnaryOperator place =
         halved

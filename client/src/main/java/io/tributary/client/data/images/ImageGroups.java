@@ -85,7 +85,7 @@ public final class ImageGroups {
               .formatted(withId, table));
     } else if (!usesIds()) {
       return Optional.of(
-          "%d images have only %d different Patient IDs, so a patient may be on both sides of the validation split: state data.patient-ids: true in a new job"
+          "%d images have only %d different Patient IDs, so a patient may be on both sides of the validation split: set data.patient-ids: true in a new job"
               .formatted(withId, ids));
     }
     return withId == chosen.length

@@ -67,7 +67,7 @@ public record Picture(ImageSize size, byte[] bytes) {
     return width == wanted.width() && height == wanted.height()
         ? Optional.empty()
         : Optional.of(
-            "it has %s pixels but the model reads %s: state data.resize: {width: %d, height: %d} in the site's file (simulate and predict: --resize %3$dx%4$d), or take it out"
+            "it has %s pixels but the model reads %s: set data.resize: {width: %d, height: %d} in the site's file (simulate and predict: --resize %3$dx%4$d), or take it out"
                 .formatted(width + " x " + height, wanted, wanted.width(), wanted.height()));
   }
 

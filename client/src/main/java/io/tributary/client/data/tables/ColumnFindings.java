@@ -407,7 +407,7 @@ public final class ColumnFindings {
                           .orElse(
                               "the columns are "
                                   + DataErrors.shown(table.names())
-                                  + " (if that is not the header, state data.header-line)."),
+                                  + " (if that is not the header, set data.header-line)."),
                       feature.name());
       problems.add(new DataProblem(Severity.REFUSED, table.source().path(), null, why));
     }
@@ -473,7 +473,7 @@ public final class ColumnFindings {
               Severity.WARNING,
               table.source().path(),
               null,
-              "%s runs from %s to %s, but the job's knots are %s: is it in another unit? Then state data.columns.%s.factor in the site's file"
+              "%s runs from %s to %s, but the job's knots are %s: is it in another unit? Then set data.columns.%s.factor in the site's file"
                   .formatted(
                       here.name(),
                       Word.of(least),
@@ -493,7 +493,7 @@ public final class ColumnFindings {
                       numbers,
                       feature.range() == null ? "mean ± 4 deviations" : "range " + feature.range(),
                       hasOtherUnit()
-                          ? "is it in another unit? Then state data.columns."
+                          ? "is it in another unit? Then set data.columns."
                               + feature.name()
                               + ".factor in the site's file"
                           : "they are used as they are")));
@@ -510,7 +510,7 @@ public final class ColumnFindings {
                       dropped,
                       isLabel
                           ? ""
-                          : ". To keep them, the job states the key gap for " + feature.name())));
+                          : ". To keep them, the job sets the key gap for " + feature.name())));
     }
   }
 
@@ -526,12 +526,12 @@ public final class ColumnFindings {
       return "ambiguous. " + word + " " + NumberStyles.ambiguity(word, feature.name());
     }
     if (Float.isNaN(numeral.in(NumberStyle.POINT)) != Float.isNaN(numeral.in(NumberStyle.COMMA))) {
-      return "no number in a column with a %s: mend the decimal and thousands separators, or state %s.decimal-comma"
+      return "no number in a column with a %s: mend the decimal and thousands separators, or set %s.decimal-comma"
           .formatted(table.decisions().numberFormat(column), key);
     }
     if (Stream.of(DateOrder.values())
         .anyMatch(order -> !Float.isNaN(DateCells.days(order, word)))) {
-      return "a date: to read it as days since 1970-01-01, state %s.dates in the site's file (day-first, month-first or year-first)"
+      return "a date: to read it as days since 1970-01-01, set %s.dates in the site's file (day-first, month-first or year-first)"
           .formatted(key);
     }
     if (word.matches("[<>\u2264\u2265].*[0-9]")) {

@@ -134,7 +134,7 @@ final class NumberStyles {
   /** Both meanings of an ambiguous cell, and the keys that choose. */
   static String ambiguity(String text, String jobName) {
     Numeral numeral = Numeral.of(text);
-    return ("may have a decimal or a thousands separator: state data.decimal-comma: false (--decimal-point) for %s,"
+    return ("may have a decimal or a thousands separator: set data.decimal-comma: false (--decimal-point) for %s,"
             + " or true (--decimal-comma) for %s; or data.columns.%s.decimal-comma for this column alone")
         .formatted(
             Word.of(numeral.in(NumberStyle.POINT)),

@@ -277,7 +277,7 @@ public final class NumericTable {
       if (!Float.isFinite(answers[i][0])) {
         LOG.warn("row {} has the label {}, which is no number", i + 1, labels.get(i));
         throw new IllegalArgumentException(
-            "a label of this site is no number: state the job's data.classes, or mend the data"
+            "a label of this site is no number: set the job's data.classes, or mend the data"
                 + " (the site's log has the row)");
       }
     }

@@ -75,7 +75,7 @@ public final class DataReader {
     if (holdsTable(source)) {
       throw new UserErrorException(
           Kind.USAGE,
-          "data.text is missing: data.format is %s, so name the column with the text (or state data.format: text)"
+          "data.text is missing: data.format is %s, so name the column with the text (or set data.format: text)"
               .formatted(source.format()));
     }
     List<Path> files = FileListing.at(SourceKeys.location(source), limits);
@@ -185,7 +185,7 @@ public final class DataReader {
       problems.warn(
           null,
           tables
-              + " files end in .csv, .tsv, .jsonl or the like but are read as plain text: state"
+              + " files end in .csv, .tsv, .jsonl or the like but are read as plain text: set"
               + " data.format if that is not meant");
     }
   }

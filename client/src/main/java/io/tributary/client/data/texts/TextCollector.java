@@ -143,7 +143,7 @@ final class TextCollector {
       return false;
     }
     if (problem == null && text.indexOf('\0') >= 0) {
-      problem = "the text holds a NUL character: state data.encoding, or mend the row";
+      problem = "the text holds a NUL character: set data.encoding, or mend the row";
     }
     if (problem == null && !append(row, label)) {
       problem = "the text holds half a character (a lone surrogate): mend the row";

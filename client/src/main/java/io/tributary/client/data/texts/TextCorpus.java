@@ -214,7 +214,7 @@ public final class TextCorpus {
       throw usage(
           "a column is named, but "
               + root
-              + " has no file that ends in .csv, .tsv or .jsonl: leave out --text and --label, or state data.format in the file of --config");
+              + " has no file that ends in .csv, .tsv or .jsonl: leave out --text and --label, or set data.format in the file of --config");
     }
     DataLimits limits = DataLimits.standard();
     Map<String, List<TextDataset>> read = new HashMap<>();
@@ -274,7 +274,7 @@ public final class TextCorpus {
     if (!unread.isEmpty()) {
       warnings.add(
           DataProblems.warning(
-              "the model learns to continue the column %s, and does not read %s. To learn answers, name --prompt-column and --completion-column. If this is right, state --text"
+              "the model learns to continue the column %s, and does not read %s. To learn answers, name --prompt-column and --completion-column. If this is right, give --text"
                   .formatted(DataErrors.shown(source.text()), DataErrors.shown(unread))));
     }
   }

@@ -131,9 +131,7 @@ public final class TextRows {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text.text())
         || text.text().indexOf('\0') >= 0) {
       refuse(
-          file,
-          line,
-          "the text holds a NUL or half a character: state --encoding, or mend the row");
+          file, line, "the text holds a NUL or half a character: give --encoding, or mend the row");
     }
     sink.row(
         file,

@@ -69,7 +69,7 @@ public final class Conversations {
   private Encoded encoded(JobSpec job) {
     if (job.objective() != Objective.LANGUAGE_MODEL && job.objective() != Objective.INFILLING) {
       throw UserErrorException.usage(
-          "the job's objective is %s but this site's data is conversations, which need a model that writes text: if they are none, state data.text or data.format in the site's file"
+          "the job's objective is %s but this site's data is conversations, which need a model that writes text: if they are none, set data.text or data.format in the site's file"
               .formatted(job.objective()));
     }
     TextModelConfig model = job.model().textConfig();

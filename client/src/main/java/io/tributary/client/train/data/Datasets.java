@@ -85,10 +85,10 @@ public final class Datasets {
             : "the job reads images but this site has none: its file must name folders of them as data, perhaps with data.format: images");
     require(
         Conversations.of(data).isEmpty(),
-        "the job reads a table but this site's data is taken as conversations: if it is a table, state data.columns: {} in the site's file");
+        "the job reads a table but this site's data is taken as conversations: if it is a table, set data.columns: {} in the site's file");
     require(
         data instanceof SiteTable,
-        "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines file as data, without data.text (for a directory of them, state data.format)");
+        "the job reads a table but this site's data is texts: its file must name a CSV or JSON Lines file as data, without data.text (for a directory of them, set data.format)");
   }
 
   private static void requireEngine() {

@@ -95,7 +95,7 @@ public final class TargetReader {
     return labels.size() == 1
         ? classes(labels)
         : new Target.Unfit(
-            "have no label or several, but a classifier takes exactly one: correct them, or state objective: multi-label in the job",
+            "have no label or several, but a classifier takes exactly one: correct them, or set objective: multi-label in the job",
             List.of(labels.isEmpty() ? "[]" : LabelCells.join(labels)));
   }
 
@@ -130,12 +130,12 @@ public final class TargetReader {
         || markup.labels().contains("")
         || (markup.kind() == Markup.Kind.LABELS && !spans.isEmpty())) {
       return unfit(
-          "have neither tags nor spans: state data.format: conll, or name them in JSON Lines by data.label (--label)");
+          "have neither tags nor spans: set data.format: conll, or name them in JSON Lines by data.label (--label)");
     }
     if (tags.outside() == TagSet.ABSENT
         && (markup.kind() != Markup.Kind.WORDS || markup.labels().contains(Tag.OUTSIDE))) {
       return unfit(
-          "have words outside of entities, but the model's classes lack the tag O: the job must state entity types as data.entities");
+          "have words outside of entities, but the model's classes lack the tag O: the job must set entity types as data.entities");
     }
     List<Span> entities =
         markup.kind() == Markup.Kind.WORDS

@@ -175,7 +175,7 @@ class ImagesTest {
             "");
     assertThat(Images.frame(enhanced(), 1, new DicomWindow(600, 100)).whyBlank())
         .contains(
-            "it is blank: the stated window (centre 600, width 100) shows all its pixels as black");
+            "it is blank: the given window (centre 600, width 100) shows all its pixels as black");
     assertThat(new Pixels(2, 2, 3, false, i -> i % 3 / 2.0).whyBlank()).isPresent();
     assertThat(new Pixels(2, 2, 3, false, i -> i == 11 ? 1 : 0).whyBlank()).isEmpty();
   }

@@ -97,7 +97,7 @@ final class DataReaderTest {
         .singleElement()
         .asString()
         .contains("1 files end in .csv")
-        .contains("state data.format");
+        .contains("set data.format");
     assertThat(reading.usable()).isTrue();
     assertThat(reading.sound()).isSameAs(reading.dataset());
   }

@@ -44,7 +44,7 @@ final class RegressionRules {
               rules.outcome().name() + " is a whole number from 0",
               DoubleStream.of(rows.column(rules.outcome().name()))
                   .allMatch(y -> y >= 0 && y == Math.rint(y)),
-              "mend these rows; for a rate, state the count and analysis.exposure"));
+              "mend these rows; for a rate, set the count and analysis.exposure"));
       verdicts.add(
           Verdict.of(
               "an exposure is above 0, and an offset within ±" + (int) MAX_OFFSET,

@@ -39,7 +39,7 @@ record RegressionView(AnalysisRules rules, Regression fit) implements FindingsVi
         fit.references().isEmpty() ? null : Figures.pairs(fit.references()),
         "proportional hazards",
         rules.method() == Method.COX && rules.proportionalHazardsTest() == null
-            ? "not tested; state analysis.proportional-hazards-test: true"
+            ? "not tested; set analysis.proportional-hazards-test: true"
             : null);
   }
 

@@ -214,7 +214,7 @@ public final class KaplanMeier implements Analysis<KaplanMeier.State> {
     List<String> warnings = new ArrayList<>();
     if (counted < times.length) {
       warnings.add(
-          "survival%s is withheld, with the medians and the unstratified test that need it, because a site has fewer than %s events or censorings in an interval. To get them, state analysis.cells: pooled%s"
+          "survival%s is withheld, with the medians and the unstratified test that need it, because a site has fewer than %s events or censorings in an interval. To get them, set analysis.cells: pooled%s"
               .formatted(
                   counted > 1 ? " after time " + Word.of(times[counted - 1]) : "",
                   rules.cellBound(),

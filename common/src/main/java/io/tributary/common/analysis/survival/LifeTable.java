@@ -96,6 +96,6 @@ final class LifeTable {
     return Verdict.of(
         "each group has at least " + least + " events or none, and so many censorings or none",
         !hasSmallCell(0, end(), least),
-        "state analysis.cells: pooled, or take fewer groups or another analysis.grid.end");
+        "set analysis.cells: pooled, or take fewer groups or another analysis.grid.end");
   }
 }

@@ -30,7 +30,7 @@ record TreeFindings(TreePlan plan, TreeState state) {
     }
     if (totals.zeroOrOne()) {
       warnings.add(
-          "the outcome is only 0 or 1, but was fitted as a number: for probabilities and an AUC, state its values: [0, 1]");
+          "the outcome is only 0 or 1, but was fitted as a number: for probabilities and an AUC, set its values: [0, 1]");
     }
     if (importance.stream().allMatch(each -> each.splits() == 0)) {
       warnings.add(

@@ -37,7 +37,7 @@ final class TreeSite implements Analysis.Site<TreeState> {
             Verdict.of(
                 "at least " + leastCell + " rows have an outcome, or none",
                 !Verdict.isSmall((long) training.count() + validation.count(), leastCell),
-                "there are fewer: leave this site out, or state analysis.cells: pooled"));
+                "there are fewer: leave this site out, or set analysis.cells: pooled"));
   }
 
   @Override

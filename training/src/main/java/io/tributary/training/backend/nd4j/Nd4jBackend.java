@@ -210,7 +210,7 @@ public final class Nd4jBackend implements Backend {
         throw UserErrorException.failed(
             "the base has a weight of "
                 + weights[i]
-                + ", but this GPU multiplies in float16, which ends at 65,504: state the precision float32, or set TRIBUTARY_BACKEND=cpu");
+                + ", but this GPU multiplies in float16, which ends at 65,504: set the precision float32, or set TRIBUTARY_BACKEND=cpu");
       }
     }
   }

@@ -42,7 +42,7 @@ record RotaryKeys(PositionRules position, RotaryBands bands) {
       return checked(
           config, ofLayers(config, "full_attention"), config.number("rope_theta", usualBase));
     }
-    config.requireAbsent("rope_parameters", "stating rope_scaling too");
+    config.requireAbsent("rope_parameters", "setting rope_scaling too");
     if (!older.node().has("rope_type")) { // in this family, transformers 5 ignores the key type
       throw older.refused("rope_type", "Gemma 3 needs it");
     }

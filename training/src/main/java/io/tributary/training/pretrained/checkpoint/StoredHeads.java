@@ -44,7 +44,7 @@ public final class StoredHeads {
         && config.has("problem_type")) {
       throw config.refused(
           "problem_type",
-          "such a head with several outputs is not supported: state data.classes for a new one");
+          "such a head with several outputs is not supported: set data.classes for a new one");
     }
     return TaskHead.chosen(
         kind, wanted, trained(), Families.isEncoder(family), /* matchesByName= */ true);

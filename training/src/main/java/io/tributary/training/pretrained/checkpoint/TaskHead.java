@@ -51,7 +51,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
                 && REPLACED.add(List.of(own, chosen)))
         .ifPresent(own ->
             LOG.warn(
-                "the checkpoint's trained head does {} but the job asks for {}, so a new head starts from chance. To keep the trained one, state its classes, and map the sites' labels by data.labels",
+                "the checkpoint's trained head does {} but the job asks for {}, so a new head starts from chance. To keep the trained one, set its classes, and map the sites' labels by data.labels",
                 own.shown(),
                 chosen.shown()));
     return chosen;
@@ -93,7 +93,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
           && !wanted.equals(own.get().classes)
           && wanted.containsAll(own.get().classes)) {
         throw new IllegalArgumentException(
-            "data.classes is %s but the trained head answers %s: state that order, or leave data.classes out"
+            "data.classes is %s but the trained head answers %s: use that order, or leave data.classes out"
                 .formatted(wanted, own.get().classes));
       }
       return own.get();
@@ -109,7 +109,7 @@ public record TaskHead(HeadRules.Kind kind, List<String> classes) {
         (kind == null
                 ? "it is an encoder without a trained classifier"
                 : "it has no trained head for " + kind)
-            + ": state data.classes, or let `tributary job new` draft the job from labelled data. It predicts only after that job");
+            + ": set data.classes, or let `tributary job new` draft the job from labelled data. It predicts only after that job");
   }
 
   /** The trained head that a {@code config.json} states, if any. */
