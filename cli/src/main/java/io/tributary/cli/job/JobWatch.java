@@ -50,14 +50,13 @@ final class JobWatch {
   private final BooleanSupplier homeIsEmpty;
   private final PrintWriter progress;
 
-  /** What the command has printed before. */
+  /** What the command has printed. */
   final Set<String> told = new HashSet<>();
 
   private final LongSupplier nanoTime;
   private final Runnable pause;
   private final JobLine line = new JobLine(0);
   private final RunEnding ending = new RunEnding();
-  private Set<String> said = Set.of();
   private @Nullable Supplier<JobSpec> spec;
 
   /** It tells which losses are mostly noise. */
@@ -259,10 +258,9 @@ final class JobWatch {
       JobViews.notesIn(job).forEach(note -> lines.add(note.line()));
     }
     lines.stream()
-        .filter(news -> !said.contains(news) && !told.contains(news))
+        .filter(told::add)
         .forEach(news -> progress.println(OneLine.of(news, MAX_NEWS_LENGTH)));
     progress.flush();
-    said = lines;
   }
 
   private String round(RoundRecord round, JobStatus status) {

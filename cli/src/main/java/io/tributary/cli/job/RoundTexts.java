@@ -84,11 +84,19 @@ final class RoundTexts {
       table.add("model", "  %s", round -> Objects.toString(round.record().modelDigest(), "-"));
     }
     out.println(table.head());
+    String lastReason = "";
     for (Round round : result.rounds()) {
       out.println(table.row(round));
       dropped(round.sitesThatAre("dropped"));
-      if (round.isEvaluated() && round.recorded().loss() == null) {
-        whyNoLoss(round);
+      if (round.isEvaluated()) {
+        String reason =
+            round.recorded().loss() == null
+                ? Objects.toString(round.all().reason(), "noise hides the loss")
+                : "";
+        if (!reason.isEmpty() && !reason.equals(lastReason)) {
+          whyNoLoss(round, reason);
+        }
+        lastReason = reason;
       }
     }
   }
@@ -111,8 +119,8 @@ final class RoundTexts {
     }
   }
 
-  private void whyNoLoss(Round round) {
-    out.printf("      %s%n", Objects.toString(round.all().reason(), "noise hides the loss"));
+  private void whyNoLoss(Round round, String reason) {
+    out.printf("      %s%n", reason);
     if (spec.rounds() == 0) {
       round
           .bySite()

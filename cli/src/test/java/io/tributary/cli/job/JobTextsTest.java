@@ -10,36 +10,38 @@ import io.tributary.coordinator.results.JobView;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 class JobTextsTest {
   @Test
-  void aRoundSaysWhyItHasNoLossAndWhyASiteWasDropped() {
+  void roundsSayOnceWhyTheyHaveNoLossAndWhyASiteWasDropped() {
     RoundRecord.HeldOut none =
         new RoundRecord.HeldOut(null, 300, 100, "no loss: 1 of 4 sites", List.of());
-    RoundRecord round =
-        new RoundRecord(
-            "job",
-            5,
-            1,
-            "committed",
-            "",
-            "",
-            List.of(),
-            List.of(new RoundRecord.Site("b", "dropped", "not back", 1, 0, null, null, null)),
-            "aa",
-            "bb",
-            none,
-            0,
-            0,
-            1,
-            0,
-            null,
-            null,
-            null,
-            null,
-            null,
-            null);
+    IntFunction<RoundRecord> round =
+        number ->
+            new RoundRecord(
+                "job",
+                number,
+                1,
+                "committed",
+                "",
+                "",
+                List.of(),
+                List.of(new RoundRecord.Site("b", "dropped", "not back", 1, 0, null, null, null)),
+                "aa",
+                "bb",
+                none,
+                0,
+                0,
+                1,
+                0,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
     JobStatus status =
         new JobStatus(
             "job",
@@ -52,7 +54,7 @@ class JobTextsTest {
             null,
             "bb",
             List.of(),
-            List.of(round),
+            List.of(round.apply(4), round.apply(5)),
             0,
             0,
             1,
@@ -86,6 +88,8 @@ class JobTextsTest {
         new JobDetails(view, status, List.of(), List.of(), null, List.of(), null),
         JobSpec.fromYaml(
             "{name: job, rounds: 5, model: {preset: gpt-tiny}, local: {learning-rate: 0.01, batch-size: 4, epochs: 1}, round: {cohort: 2}}"));
-    assertThat(text.toString()).contains("no loss: 1 of 4 sites", "b dropped: not back");
+    assertThat(text.toString())
+        .containsOnlyOnce("no loss: 1 of 4 sites")
+        .contains("b dropped: not back");
   }
 }

@@ -19,8 +19,9 @@ class JobWatchTest {
   private final StringWriter said = new StringWriter();
   private int second;
   private boolean empty;
+  private Supplier<String> reason = () -> "awaits approval";
 
-  private static JobDetails job(String state) {
+  private JobDetails job(String state) {
     return new JobDetails(
         new JobView(
             "j", "r", state, null, 0, 3, null, null, "", null, null, null, null, null, null, null,
@@ -35,7 +36,7 @@ class JobWatchTest {
             null,
             null,
             null,
-            List.of(new JobStatus.Site("north", true, "refused", null, null, "awaits approval", 0)),
+            List.of(new JobStatus.Site("north", true, "refused", null, null, reason.get(), 0)),
             List.of(),
             0,
             0,
@@ -72,6 +73,13 @@ class JobWatchTest {
                 null, () -> second == 1000 ? "completed" : second % 200 == 0 ? "running" : null))
         .isZero();
     assertThat(said.toString().lines()).containsExactly("site north: awaits approval");
+  }
+
+  @Test
+  void aReasonThatComesBackInEveryRoundIsSaidOnce() {
+    reason = () -> second % 2 == 0 ? "too few records for a score" : null;
+    assertThat(exitCode(null, () -> second == 20 ? "completed" : "running")).isZero();
+    assertThat(said.toString().lines()).containsExactly("site north: too few records for a score");
   }
 
   @Test
