@@ -204,7 +204,7 @@ class ComparedModelsTest {
       value = {
         "compare: []                                | models to compare",
         "compare: [a, b, c, d, e, f, g, h, i]       | must be 1 to 8",
-        "compare: [nowhere]                         | nowhere is no directory",
+        "compare: [nowhere]                         | nowhere is no model's directory",
         "compare: [aged, aged]                      | names aged twice",
         "compare: [aged, llama]                     | read a table and texts",
         "compare: [aged], rounds: 3                 | rounds",

@@ -107,6 +107,7 @@ class ComparisonSitesTest extends ExampleFederation {
     start("north", "south");
     Files.writeString(
         directory.resolve("compare.yaml"), "{name: which, compare: [short, patients]}");
+    Files.createDirectory(directory.resolve("short")); // It has no model, so it hides no job.
     run(0, "job submit --job ~compare.yaml" + CONFIG);
     await("client jobs --config ~north.yaml", "which");
     assertThat(run(0, "client explain which --config ~north.yaml"))

@@ -91,10 +91,15 @@ public final class ComparisonFile {
   private ModelToCompare named(String name) throws IOException {
     Path path =
         Files.isDirectory(directory.resolve(name)) ? directory.resolve(name) : Path.of(name);
-    // A name without an owner is a job's, and is not sent to the hub.
-    if (!name.isBlank()
-        && (Files.isDirectory(path) || (name.contains("/") && AskedModel.isHuggingFace(path)))) {
-      Path model = Files.isDirectory(path) ? ModelDirectory.at(path).path() : path;
+    Path model = ModelDirectory.at(path).path();
+    // A name without a slash may be a job's. It is not sent to the hub, and a directory of that
+    // name, such as one of data, counts only if it holds a model.
+    boolean isModel =
+        name.contains("/")
+            ? Files.isDirectory(path) || AskedModel.isHuggingFace(path)
+            : Files.exists(model.resolve(ModelDirectory.DESCRIPTION_FILE))
+                || (Files.isDirectory(path) && AskedModel.isHuggingFace(path));
+    if (!name.isBlank() && isModel) {
       return inDirectory(name, model, homeAround(model));
     }
     JobReader jobs = coordinator == null ? null : coordinator.get();
@@ -103,7 +108,7 @@ public final class ComparisonFile {
             .flatMap(all -> all.jobs().stream().filter(each -> each.job().equals(name)).findFirst())
             .orElseThrow(() ->
                 UserErrorException.usage(
-                    "%s is no directory, %sno name on the Hugging Face hub: write OWNER/MODEL, %sor the path of a model"
+                    "%s is no model's directory, %sno name on the Hugging Face hub: write OWNER/MODEL, %sor the path of a model"
                         .formatted(
                             OneLine.of(name),
                             jobs == null ? "and " : "no job, and ",
