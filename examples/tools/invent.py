@@ -1,4 +1,4 @@
-"""Invents the dialogues of docs/tutorials/call-tools.md. Usage: invent.py DIRECTORY"""
+"""Invents the dialogues of the guides on tool calls. Usage: invent.py DIRECTORY"""
 
 import json
 import sys
@@ -31,6 +31,12 @@ SERVICES = {
         "Order a test.",
     ),
 }
+# What the staff say for each site's first values. Only tests/ and next-month/ have these words.
+SLANG = {
+    "pharmacy": "ASA UFH Advil MST Coumadin Codral",
+    "reception": "CCU X-ray theatre chemo neuro uro",
+    "laboratory": "sugar Na iron trop Ca lactic",
+}
 TOOLS = [
     {
         "type": "function",
@@ -52,27 +58,36 @@ def line(site: str, question: str, answer: dict[str, object]) -> str:
     return json.dumps({"tools": TOOLS, "messages": messages, "site": site}) + "\n"
 
 
+def calls(site: str, questions: list[str], words: list[str], values: list[str]) -> list[str]:
+    """Asks each question about each word, and calls the site's tool with that word's value."""
+    name, key, *_ = SERVICES[site]
+    rows = []
+    for word, value in zip(words, values):
+        call = {"type": "function", "function": {"name": name, "arguments": {key: value}}}
+        rows += [line(site, question.format(word), {"tool_calls": [call]}) for question in questions]
+    return rows
+
+
 def main(out: Path) -> None:
-    (out / "sites").mkdir(parents=True, exist_ok=True)
-    test = []
-    for site, (name, key, values, questions, vague) in SERVICES.items():
-        rows = []
-        for value in values.split():
-            call = {"name": name, "arguments": {key: value}}
-            answer = {"type": "function", "function": call}
-            for question in questions:
-                rows.append(
-                    line(site, question.format(value), {"tool_calls": [answer]})
-                )
-        unseen = 3 * len(questions)  # no site has seen the last three values
-        test += rows[-unseen:]
+    all_tests = []
+    for site, (_, key, values, questions, vague) in SERVICES.items():
+        known, unseen = values.split()[:-3], values.split()[-3:]
+        slang = SLANG[site].split()
         asks = [
             line(site, opening + vague, {"content": f"Which {key}?"})
             for opening in ("", "Hello. ", "Good morning. ")
         ]
-        training = rows[:-unseen] + asks
-        (out / "sites" / f"{site}.jsonl").write_text("".join(training))
-    (out / "test.jsonl").write_text("".join(test))
+        test = calls(site, questions, unseen, unseen)
+        parts = {
+            "sites": calls(site, questions, known, known) + asks,
+            "next-month": calls(site, questions[1:], slang, known),
+            "tests": test + calls(site, questions[:1], slang, known),
+        }
+        for part, rows in parts.items():
+            (out / part).mkdir(parents=True, exist_ok=True)
+            (out / part / f"{site}.jsonl").write_text("".join(rows))
+        all_tests += test
+    (out / "test.jsonl").write_text("".join(all_tests))
     (out / "tools.json").write_text(json.dumps(TOOLS, indent=2))
 
 

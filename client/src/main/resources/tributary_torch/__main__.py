@@ -288,7 +288,7 @@ class Engine:
             raise Refused(f"{words[0]} computes wrongly: a matrix product is off by {off:.1e} of its norm")
         mixed = (torch.bfloat16, "bf16") if capability is None or capability >= (8, 0) else (torch.float16, "float16 with loss scaling")
         self.dtype, precision = mixed if options.precision == "bf16" else (torch.float32, "float32")
-        self.compiles = options.compile and version >= (2, 1) and (capability is None or capability >= (7, 0))
+        self.compiles = options.compile and (capability is None or capability >= (7, 0))
         words.append(precision)
         words += ["compiled"] if self.compiles else ["cannot compile"] if options.compile else []
         return "hello", {"version": 1, "software": ", ".join(words)[:100]}

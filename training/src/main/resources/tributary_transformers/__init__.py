@@ -1,7 +1,7 @@
 """Computes pretrained models for Tributary with transformers and PEFT.
 
 Java reads the data, runs the optimizer, clips and adds noise. This process gives gradients and logits.
-The messages are in docs/design/trainer-protocol.md.
+docs/design/trainer-protocol.md has the framing of the messages, and session.py answers them.
 """
 
 from typing import Any

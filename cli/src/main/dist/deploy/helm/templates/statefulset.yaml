@@ -4,7 +4,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: {{ .Release.Name | quote }}}
 spec:
-  replicas: 1 # a home belongs to one process
+  replicas: 1 # a state directory belongs to one process
   serviceName: {{ .Release.Name | quote }}
   selector:
     matchLabels: {app.kubernetes.io/instance: {{ .Release.Name | quote }}}

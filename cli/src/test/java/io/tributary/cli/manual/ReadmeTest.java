@@ -18,11 +18,10 @@ class ReadmeTest {
   @CsvSource(
       delimiter = ';',
       value = {
+        "tool calls of Granite; " + QUALITY + "; Granite . (?:federated|`bank` alone|.*its best)",
         "77 intents of; " + QUALITY + "; `banking77`",
-        "sentiment of reviews; " + QUALITY + "; `reviews`",
         "images of 7 classes; " + QUALITY + "; `pacs`",
         "named entities, 5; " + QUALITY + "; `entities`",
-        "commands answered; " + QUALITY + "; `commands` . SmolLM2",
         "hospital readmissions; " + QUALITY + "; `readmission`",
         "on conversations with tools takes; benchmarks.md; The default job on conversations",
         "A small classifier's whole job; benchmarks.md; A classifier's default job"
