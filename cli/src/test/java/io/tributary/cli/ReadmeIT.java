@@ -52,7 +52,7 @@ class ReadmeIT {
   @Test
   void thePrivateJobIsRightFarMoreOftenThanAGuess() throws Exception {
     assertThat(blocks("sh")).as("the commands that these tests run").hasSize(3);
-    String command = blocks("sh").get(2).strip();
+    String command = blocks("sh").get(1).strip();
 
     assertThat(run(command)).contains("private: epsilon 3.0");
     run(command + " --output json | tail -n 1 > result.json");
@@ -63,7 +63,7 @@ class ReadmeIT {
 
   private String askTheServerFromPython() throws IOException, InterruptedException {
     Process server =
-        new ProcessBuilder("sh", "-c", "exec " + blocks("sh").get(1).strip() + " --port 0")
+        new ProcessBuilder("sh", "-c", "exec " + blocks("sh").get(2).strip() + " --port 0")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .start();
