@@ -330,7 +330,7 @@ public record SiteHome(Path models, Path outbox, Path receipts, Path log) {
     } else if (found.compareTo(OLDER_LAYOUT) < 0) {
       throw new UserErrorException(
           Kind.REFUSED,
-          ("the state directory %s has layout %s but this program writes %s: choose another `home`;"
+          ("the state directory %s has layout %s but this program writes %s: choose another directory for `home`;"
                   + " nothing in this one was changed")
               .formatted(home, found.strip(), LAYOUT_VERSION.strip()));
     } else if (!found.equals(LAYOUT_VERSION)) {
