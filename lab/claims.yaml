@@ -83,7 +83,7 @@ sections:
       **The peer computes in float32.** Our LoRA rows have the default precision, [int8](design/engines.md#int8), and a row in float32 compares equal arithmetic.
       [The quality of the models](reference/fine-tuning-quality.md) has its own page. GPUs and bfloat16 are not measured.
 
-      The ratios depend on the processor. This one has no instructions for int8 dot products (VNNI), so int8 gains less here than on others.
+      The ratios depend on the processor. This one has instructions for int8 dot products (VNNI). On a 2.0 GHz Xeon without them, and with Java 17, the LoRA steps have ratios from 0.79 for conversations to 1.11 for images.
 
       ## Method
 
