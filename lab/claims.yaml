@@ -160,6 +160,8 @@ sections:
           - {claim: "… peak memory", value: peakBytes.ours / peakBytes.f16,
              ours: "{peakBytes.ours / 1e6} MB; {peakBytes.int8 / 1e6} with `--int8`", beside: "{peakBytes.f16 / 1e6} in f16; {peakBytes.q8 / 1e6} in Q8_0"}
     notes: |
+      On a 2.0 GHz Xeon, one client's token takes as long as in f16, for both models.
+
       The ratio is to the peer's first figure. The peer is `llama-server` from the sources of llama-cpp-python 0.3.38, built for the processor, with its defaults and eight slots, on our GGUF export:
 
       ```
@@ -301,7 +303,7 @@ sections:
     notes: |
       A job counts from the start of the server to the end of the last process, with one thread a site and validation after each round. Ours has mutual TLS, writes its ledger, and sends the base model.
       Flower has no TLS, finds the base model on disk, and keeps it loaded between rounds (`start_client`). It computes in float32, and is not compiled, since compiling would count here.
-      This processor has no instructions for int8 dot products (VNNI) or for bfloat16, so our default precision gains less than on newer ones.
+      On an AMD EPYC with AVX2, which has no instructions for int8 dot products, and with Java 17, the two jobs have ratios of 0.99 and 0.48.
 
       - **The classifier's job** learns which of three plays a speech is from. Each site has a third of the speeches, and the last third is the test set.
         We fit the head from sums. Flower trains its head with the adapters, for as many epochs, at our first learning rate.
@@ -373,7 +375,7 @@ sections:
 
       - name: table
         seconds: 60
-        command: ./tributary bench table --rows <1000000|10000> --pairs <3|1> --output json
+        command: ./tributary bench table --python "${TRIBUTARY_PEER_PYTHON:-python3}" --rows <1000000|10000> --pairs <3|1> --output json
         claims:
           - {claim: "Training on 1,000,000 rows of 50 columns: peak memory",
              value: peakResidentBytes / 1e6, unit: MB}
