@@ -60,6 +60,17 @@ class BenchCommandIT {
   }
 
   @Test
+  void thePlainLineOfTheMasksIsOfThePlainJob() throws Exception {
+    String printed =
+        run("bench masks --clients 4 --params 2500 --rounds 1 --output json".split(" "));
+    JsonNode lines = new ObjectMapper().readTree(printed).path("lines");
+    assertThat(lines.findValuesAsText("masks")).startsWith("none", "ours", "ours");
+    assertThat(lines.at("/0/siteBytes").asDouble())
+        .isPositive()
+        .isLessThan(lines.at("/1/siteBytes").asDouble());
+  }
+
+  @Test
   void limitsAreMeasuredByThemselves() throws Exception {
     String[] words = {
       "bench", "limits", "--seconds", "0.05", "--file-bytes", "100000", "--output", "json"

@@ -155,8 +155,8 @@ public final class MasksBenchmark {
         }
         agents.forEach(ClientAgent::start);
         server.jobs().submit(plain).join();
-        server.jobs().submit(masked).join();
         lines.add(measure(server, plain, WARM_ROUNDS, 0, 0));
+        server.jobs().submit(masked).join(); // Only now, or either job could run first.
         lines.add(measure(server, masked, WARM_ROUNDS, 0, siteSeconds));
         agents.subList(0, dropped).forEach(ClientAgent::close);
         lines.add(measure(server, masked, 1, dropped, siteSeconds));
