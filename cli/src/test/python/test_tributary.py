@@ -138,7 +138,8 @@ class Hard(Case):
         self.assertEqual([row["ones"] for row in run.by_site[-2:]], [0, 1])
 
     def test_ctrl_c_and_a_kill_leave_no_process(self):
-        hang = "print('hangs', flush=True); time.sleep(600)"
+        # Python can leave a signal that comes just before a sleep unhandled until that sleep ends.
+        hang = "print('hangs', flush=True)\nwhile True: time.sleep(0.05)"
         for workers, how in ((2, signal.SIGINT), (1, signal.SIGINT), (2, signal.SIGKILL)):
             script = (
                 "from test_tributary import *\nsignal.signal(signal.SIGINT, signal.default_int_handler)\n"
