@@ -5,6 +5,7 @@ import io.tributary.cli.progress.LiveLine;
 import io.tributary.cli.progress.Screen;
 import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
+import io.tributary.common.runtime.OldGarbage;
 import io.tributary.common.system.NativeDirectory;
 import io.tributary.common.system.NativeFailure;
 import io.tributary.training.TrainingEngine;
@@ -87,6 +88,7 @@ public final class Main {
     NativeDirectory.offerToNd4j();
     LiveLine.begin(arguments);
     CtrlC.watch();
+    OldGarbage.watch();
     commandLine.setErr(Screen.wrappingErrors(commandLine.getErr()));
     // The streams are the live line's now. A strategy keeps those of when it was made.
     commandLine.setExecutionStrategy(new CommandLine.RunLast());

@@ -5,6 +5,7 @@ import io.tributary.common.config.OneLine;
 import io.tributary.common.config.UserErrorException;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.runtime.Daemons;
+import io.tributary.common.runtime.OldGarbage;
 import io.tributary.common.stated.Submission;
 import io.tributary.common.store.Json;
 import io.tributary.common.system.NativeDirectory;
@@ -89,6 +90,7 @@ public final class PageWorker {
   public static void main(String[] arguments) throws IOException {
     PrintWriter events = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     System.setOut(System.err);
+    OldGarbage.watch();
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     WorkerProcess.Request request =

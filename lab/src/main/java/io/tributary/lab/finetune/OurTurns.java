@@ -7,6 +7,7 @@ import io.tributary.client.data.texts.TokenizedTexts;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.model.TextModelConfig;
 import io.tributary.common.model.VisionRules;
+import io.tributary.common.runtime.OldGarbage;
 import io.tributary.common.store.Json;
 import io.tributary.training.PrivateSteps;
 import io.tributary.training.TrainingEngine;
@@ -57,6 +58,7 @@ public final class OurTurns {
 
   /** Takes the plan's file, the number of threads and the precision. */
   public static void main(String[] words) throws IOException {
+    OldGarbage.watch();
     new OurTurns(
             Json.MAPPER.readValue(Path.of(words[0]).toFile(), Plan.class),
             Integer.parseInt(words[1]),
