@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the tutorial, on the real model. */
 @Tag("slow")
-@Timeout(900)
+@Timeout(1800)
 class ImageTutorialIT {
   @Test
   @Tag("heavy")

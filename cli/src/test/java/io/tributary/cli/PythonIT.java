@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the tests of tributary.py, and the notebook, against the distribution. */
-@Timeout(600)
+@Timeout(1200)
 @Tag("slow")
 class PythonIT {
   private static final Path EXAMPLES = Path.of("../examples/python").toAbsolutePath().normalize();

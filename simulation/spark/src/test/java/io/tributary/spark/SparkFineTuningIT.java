@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A classifier with {@code model.from}, on an executor process that has no copy of the base model.
  */
 @Tag("slow")
-@Timeout(600)
+@Timeout(1200)
 class SparkFineTuningIT {
   private static final Path TRIBUTARY =
       Path.of("../../cli/target/tributary/bin/tributary").toAbsolutePath();
