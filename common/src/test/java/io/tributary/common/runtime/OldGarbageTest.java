@@ -2,12 +2,10 @@ package io.tributary.common.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class OldGarbageTest {
@@ -33,17 +31,17 @@ class OldGarbageTest {
 
   /** Replaces weights that are too large for the young generation, until the first are gone. */
   static final class Rounds {
+    private static float[] weights = new float[40_000_000];
+
     public static void main(String[] arguments) throws InterruptedException {
       OldGarbage.watch();
       ReferenceQueue<float[]> gone = new ReferenceQueue<>();
-      AtomicReference<float[]> weights = new AtomicReference<>(new float[40_000_000]);
-      WeakReference<float[]> first = new WeakReference<>(weights.get(), gone);
+      WeakReference<float[]> first = new WeakReference<>(weights, gone);
       int rounds = 0;
       do {
-        weights.set(new float[40_000_000]);
+        weights = new float[40_000_000];
         rounds++;
-      } while (gone.remove(5_000) == null);
-      Reference.reachabilityFence(first);
+      } while (!first.equals(gone.remove(5_000)));
       System.out.println(rounds);
     }
   }
