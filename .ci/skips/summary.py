@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 SLOWEST_SHOWN = 30
-MAX_REASON_SHOWN = 300
+MAX_REASON_SHOWN = 2000
 
 
 class Outcome(NamedTuple):
@@ -52,6 +52,12 @@ def is_allowed(skip: Outcome, allowed: list[tuple[str, str]]) -> bool:
     return any(test in (skip.test, skip.test_class) and reason in skip.reason for test, reason in allowed)
 
 
+def shortened(reason: str) -> str:
+    """Keeps both ends, because Python names the cause after its traceback."""
+    half = MAX_REASON_SHOWN // 2
+    return reason if len(reason) <= MAX_REASON_SHOWN else f"{reason[:half]} ... {reason[-half:]}"
+
+
 def print_slowest(millis: Counter[str]) -> None:
     print("The test classes with the most processor time:")
     for name, total in millis.most_common(SLOWEST_SHOWN):
@@ -74,7 +80,7 @@ def main(allowed_file: Path, directories: list[Path]) -> int:
                 outcomes.append(outcome)
     print_slowest(millis)
     for outcome in outcomes:
-        described = f"{outcome.test}: {outcome.reason[:MAX_REASON_SHOWN]}"
+        described = f"{outcome.test}: {shortened(outcome.reason)}"
         if outcome.status == "failed":
             problems.append(f"failed: {described}")
         elif outcome.status == "skipped" and is_allowed(outcome, allowed):

@@ -10,7 +10,7 @@ from pathlib import Path
 
 WARM = Path(__file__).resolve().parents[3] / "cli/src/test/java/io/tributary/cli/WarmCommands.java"
 QUICK_START = "-XX:TieredStopAtLevel=1"
-PATIENCE = 300  # seconds; it only turns a hang into a failure
+PATIENCE = 1200  # seconds; it only turns a hang into a failure, so it is several times the longest step on a slow machine
 
 
 def install(distribution: Path, directory: Path) -> Path:
