@@ -1,10 +1,12 @@
 package io.tributary.cli;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,11 +23,9 @@ class RareClassTest {
   void aSimulationFindsTheRareClassOnlyWithItsWeight() throws IOException {
     Workspace here = new Workspace(directory);
     Files.createDirectories(directory.resolve("sites"));
-    // All who are ill have a cough, but most with a cough are well.
-    String rows = "cough,ill\n" + "cough,well\n".repeat(4) + "fine,well\n".repeat(10);
-    here.write("sites/large.csv", "text,label\n" + rows.repeat(12));
-    here.write("sites/small.csv", "text,label\n" + rows.repeat(4));
-    here.write("new.csv", "text\ncough\nfine\n");
+    here.write("sites/large.csv", notes(36));
+    here.write("sites/small.csv", notes(12));
+    here.write("new.csv", "text\ncough 50\nfine 50\n");
     for (int weight : new int[] {1, 14}) {
       here.write(
           "job.yaml",
@@ -40,5 +40,16 @@ class RareClassTest {
           .map(line -> line.contains("ill"))
           .containsExactly(weight > 1, false);
     }
+  }
+
+  /**
+   * All who are ill have a cough, but most with a cough are well. The texts are numbered, because
+   * the validation set takes all copies of a text.
+   */
+  private static String notes(int numbers) {
+    String rows = "cough #,ill\n" + "cough #,well\n".repeat(4) + "fine #,well\n".repeat(10);
+    return IntStream.range(10, 10 + numbers)
+        .mapToObj(number -> rows.replace("#", Integer.toString(number)))
+        .collect(joining("", "text,label\n", ""));
   }
 }
