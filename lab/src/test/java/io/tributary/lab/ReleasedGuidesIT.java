@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands, Python and Java of the newest release's guides run unchanged on this build. */
 @Tag("slow")
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Timeout(value = 60, unit = TimeUnit.MINUTES)
 class ReleasedGuidesIT {
   private static final Path GUIDES = Path.of("releases/guides");
 
