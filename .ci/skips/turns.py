@@ -19,7 +19,8 @@ from typing import NamedTuple
 from inventory import Test, read_tests
 from summary import Outcome, read_outcomes
 
-TURNS = 8
+# With fewer, a turn comes too near CI's limit on a machine without AVX-512.
+TURNS = 12
 # A submission has about 25 commits, so a turn that is older than this was forgotten.
 MAX_COMMITS = 80
 # Of processor time. It keeps a change to many test classes within CI's limit.

@@ -24,7 +24,7 @@ jobs:
         part: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["change"]'
           || '["change", "turn-1", "turn-2", "turn-3", "turn-4", "turn-5", "turn-6", "turn-7", "turn-8",
-          "repeats", "kills", "measures", "platforms"]') }}
+          "turn-9", "turn-10", "turn-11", "turn-12", "repeats", "kills", "measures", "platforms"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # .ci/run installs Debian's packages, as root. The init process reaps what the kill tests leave.

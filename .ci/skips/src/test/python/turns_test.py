@@ -24,7 +24,7 @@ class TurnsTest(unittest.TestCase):
         self.git("init")
         self.commit("first")
         turns.CORE.write_text("ReadmeIT#runs\n")
-        self.tests = [slow("ReadmeIT#runs"), slow("BenchIT#runs", "measures"), *(slow(f"A{n}Test#runs") for n in range(40))]
+        self.tests = [slow("ReadmeIT#runs"), slow("BenchIT#runs", "measures"), *(slow(f"A{n}Test#runs") for n in range(5 * turns.TURNS))]
         self.record({test.name: ("passed", 60_000) for test in self.tests})
         turns.balance(self.tests, Path("outcomes"))
         self.begin(1)
@@ -52,14 +52,14 @@ class TurnsTest(unittest.TestCase):
     def others(self):
         return sorted({test.name for test in turns.taking_turns(self.tests)} - self.chosen())
 
-    def test_eight_turns_run_every_test_but_the_benchmarks_and_each_runs_the_core(self):
+    def test_the_turns_run_every_test_but_the_benchmarks_and_each_runs_the_core(self):
         self.tests.append(slow("UnlistedTest#runs"))
         runs = []
-        for turn in range(1, 9):
+        for turn in range(1, turns.TURNS + 1):
             self.begin(turn)
             self.assertIn(len(self.chosen()), (6, 7))
             runs += self.chosen()
-        self.assertCountEqual(runs, ["ReadmeIT#runs"] * 8 + [test.name for test in self.tests[2:]])
+        self.assertCountEqual(runs, ["ReadmeIT#runs"] * turns.TURNS + [test.name for test in self.tests[2:]])
 
     def test_a_retry_runs_all_that_the_first_try_ran(self):
         others = [name.partition("#")[0] for name in self.others()]
