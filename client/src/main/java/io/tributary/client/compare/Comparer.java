@@ -78,7 +78,9 @@ public final class Comparer {
           score(
               model,
               (_, done, total) ->
-                  control.progress(before + done * records.count() / Math.max(1, total), all)));
+                  control.progress(before + done * records.count() / Math.max(1, total), all),
+              // A batch's answers may all end together, later than a task may go without progress.
+              () -> control.progress(0, 0)));
     }
     RecordScores first = models.getFirst();
     SortedMap<ComparedScore, List<PairedSums>> scores = new TreeMap<>();
@@ -106,12 +108,12 @@ public final class Comparer {
         scores);
   }
 
-  private RecordScores score(ModelToCompare model, ScoringProgress progress) {
+  private RecordScores score(ModelToCompare model, ScoringProgress progress, Runnable beforeStep) {
     JobSpec reading = model.reading(job.name(), job.dataset());
     float[] weights = weights(model, reading);
     ScoringSet read = records.of(model);
     if (Conversations.of(records.data()).isPresent()) {
-      return generated(model, reading, weights, read, progress);
+      return generated(model, reading, weights, read, progress, beforeStep);
     }
     ScoredRecords scored =
         model.fittedBytes() == null
@@ -141,7 +143,8 @@ public final class Comparer {
       JobSpec reading,
       float[] weights,
       ScoringSet read,
-      ScoringProgress progress) {
+      ScoringProgress progress,
+      Runnable beforeStep) {
     AskedModel asked =
         new AskedModel(
                 Path.of(""),
@@ -161,7 +164,7 @@ public final class Comparer {
     engine.close(); // or an earlier job's model would stay in memory beside this one
     try (GenerationPredictor predictor =
         new GenerationPredictor(
-            new LanguageModel(asked, decoders, engine.threads()),
+            new LanguageModel(asked, decoders, engine.threads(), beforeStep),
             true,
             Math.max(
                 questions.maxTokens(),

@@ -107,9 +107,11 @@ public final class LanguageModel implements AutoCloseable {
         ThreadsVariable.orAllCores());
   }
 
-  /** The same on the engines and the threads that a site has chosen. */
-  public LanguageModel(AskedModel model, DecodingEngine.Factory engines, int threads) {
+  /** The same on the engines and the threads that a site has chosen, which hears of each step. */
+  public LanguageModel(
+      AskedModel model, DecodingEngine.Factory engines, int threads, Runnable beforeStep) {
     this(model, model.path().resolve(ModelDirectory.TOKENIZER_FILE), engines, threads);
+    loop.beforeEachStep(beforeStep);
   }
 
   private LanguageModel(

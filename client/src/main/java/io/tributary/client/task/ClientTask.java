@@ -81,7 +81,8 @@ final class ClientTask {
   /** The last round in which its update can count; 0 if only in its own. */
   private int lastRound;
 
-  private final AtomicLong nextReportMillis = new AtomicLong(Long.MIN_VALUE);
+  private final AtomicLong nextCountMillis = new AtomicLong(Long.MIN_VALUE);
+  private final AtomicLong nextUncountedMillis = new AtomicLong(Long.MIN_VALUE);
 
   State state = new State.Offered();
 
@@ -203,8 +204,12 @@ final class ClientTask {
     unanswered = 0;
   }
 
-  /** Whether to report progress now; one report passes in each interval, whichever thread asks. */
-  boolean mayReport(long nowMillis) {
+  /**
+   * Whether to report progress now. In each interval one count passes, whichever thread asks, and
+   * one report without a count, so that these cannot crowd out the counts.
+   */
+  boolean mayReport(long nowMillis, long total) {
+    AtomicLong nextReportMillis = total == 0 ? nextUncountedMillis : nextCountMillis;
     long next = nextReportMillis.get();
     return nowMillis >= next && nextReportMillis.compareAndSet(next, nowMillis + PROGRESS_MILLIS);
   }

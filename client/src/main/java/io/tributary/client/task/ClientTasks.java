@@ -697,7 +697,8 @@ public final class ClientTasks {
                 task.id,
                 decliningIfUsedUp(task, meter.metered(order, work)),
                 (done, total) -> {
-                  if ((total > 0 && done >= total) || task.mayReport(ports.clock().millis())) {
+                  if ((total > 0 && done >= total)
+                      || task.mayReport(ports.clock().millis(), total)) {
                     agentThread.execute(() -> progressed(task, done, total));
                   }
                 },
@@ -733,8 +734,10 @@ public final class ClientTasks {
 
   private void progressed(ClientTask task, long done, long total) {
     if (task == held.current() && task.state instanceof State.Working) {
-      task.done = done;
-      task.total = total;
+      if (total > 0 || task.done == 0) { // uncounted work leaves the last count standing
+        task.done = done;
+        task.total = total;
+      }
       if (connection != null && told == task) {
         connection.send(ClientMessages.progress(task.id, done, total));
       }

@@ -212,7 +212,9 @@ public final class EvaluationMachine {
     } else if (event instanceof RoundEvent.TaskAccepted) {
       return task.state() instanceof SiteState.Offered ? task.with(new SiteState.Accepted()) : task;
     } else if (event instanceof RoundEvent.WorkAdvanced work) {
-      return task.with(new SiteState.Evaluating(work.done(), work.total()));
+      return work.total() == 0 && task.state() instanceof SiteState.Evaluating so && so.done() > 0
+          ? task // uncounted work leaves the last count standing
+          : task.with(new SiteState.Evaluating(work.done(), work.total()));
     } else if (event instanceof EvaluationEvent.Reported reported) {
       next = task.with(new SiteState.Reported(reported.loss()));
     } else if (event instanceof EvaluationEvent.ReportRefused refused) {

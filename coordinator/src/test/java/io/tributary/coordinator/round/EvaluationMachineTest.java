@@ -122,6 +122,17 @@ class EvaluationMachineTest {
   }
 
   @Test
+  void uncountedWorkLeavesACountStandingOnceItHasBegun() {
+    take(new RoundEvent.Began(0, Rounds.sites(2)));
+    for (int done = 0; done < 2; done++) {
+      take(new RoundEvent.WorkAdvanced(10, site(done), 1, done, 40));
+      take(new RoundEvent.WorkAdvanced(20, site(done), 1, 0, 0));
+    }
+    assertThat(state.tasks().get(site(0)).state()).isEqualTo(new SiteState.Evaluating(0, 0));
+    assertThat(state.tasks().get(site(1)).state()).isEqualTo(new SiteState.Evaluating(1, 40));
+  }
+
+  @Test
   void givesUpASiteThatStallsAndFinishesWithTheOthers() {
     take(new RoundEvent.Began(0, Rounds.sites(2)));
     take(new EvaluationEvent.Reported(10, site(0), LOSS));

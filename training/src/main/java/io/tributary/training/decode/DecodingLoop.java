@@ -67,6 +67,7 @@ public final class DecodingLoop implements AutoCloseable {
   private final float[] parameters;
   private final DecodingEngine.Factory engines;
   private final int positions;
+  private volatile Runnable beforeStep = () -> {};
 
   // Only the thread uses these.
   private final Queue<Call> waiting = new ArrayDeque<>();
@@ -91,6 +92,13 @@ public final class DecodingLoop implements AutoCloseable {
   /** Most tokens that the model reads at once. */
   public int positions() {
     return positions;
+  }
+
+  /**
+   * Calls this on the thread before each step of drawn texts. What it throws ends those that run.
+   */
+  public void beforeEachStep(Runnable listener) {
+    beforeStep = listener;
   }
 
   /**
@@ -156,6 +164,7 @@ public final class DecodingLoop implements AutoCloseable {
   private void step() {
     try {
       admit();
+      beforeStep.run();
       if (batch != null) {
         batch.step();
       }
