@@ -76,12 +76,13 @@ class ServiceSpeedIT {
     Stream.of(millis).forEach(Arrays::sort);
     double ours = millis[0][TURNS / 2];
     double peer = millis[1][TURNS / 2];
-    System.out.printf(
-        Locale.ROOT,
-        "BENCHMARK a service's %s answer: %.1f ms, %.2f x ONNX Runtime's %.1f ms%n",
-        which,
-        ours,
-        ours / peer,
-        peer);
+    System.out.println( // printf writes in pieces, and JUnit's warnings would come between them
+        String.format(
+            Locale.ROOT,
+            "BENCHMARK a service's %s answer: %.1f ms, %.2f x ONNX Runtime's %.1f ms",
+            which,
+            ours,
+            ours / peer,
+            peer));
   }
 }

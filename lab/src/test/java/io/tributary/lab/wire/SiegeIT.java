@@ -186,7 +186,7 @@ class SiegeIT {
     for (int i = 0; i < 2_000; i++) {
       sites.add(context(issue("idle-" + i, CLOCK, MONTH)));
     }
-    await(() -> Files.exists(home.run()) && log().contains("listening on"));
+    await(() -> log().contains("job=patients submitted"));
     federation.admin().pause("patients");
     List<Peer> peers = new ArrayList<>();
     long began = 0;
