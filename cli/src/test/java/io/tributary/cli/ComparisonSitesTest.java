@@ -141,6 +141,9 @@ class ComparisonSitesTest extends ExampleFederation {
     assertThat(result.at("/missingSites/east").asText()).contains("not connected");
     assertThat(result.at("/missingSites/south").asText()).contains("a comparison has no noise");
     assertThat(result.at("/missingSites/west").asText()).contains("50 records");
+    assertThat(run(0, "job show which" + CONFIG))
+        .contains("1 of 4 sites")
+        .doesNotContain("  all sites  ");
   }
 
   @Test

@@ -175,7 +175,7 @@ public final class DataChecks {
 
   private static String withheld(JobSpec job, String reason) {
     LOG.warn("job={} {}", job.name(), reason);
-    return "this site's records do not fit the job: its log and `tributary client data` there say why";
+    return "this site's records do not fit the job: its log says why";
   }
 
   public static PrivateTerms privateTerms(

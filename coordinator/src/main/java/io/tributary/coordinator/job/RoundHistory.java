@@ -469,12 +469,11 @@ final class RoundHistory {
     boolean stated = !reports.isEmpty() && reports.size() >= share * asked;
     String reason = evaluation.reason();
     if (!stated && !sites.isEmpty()) {
-      if (asked == 0) {
-        reason += "; the first task was " + sites.get(0).reason();
-      }
       reason =
-          "no loss: %d of %d sites gave a valid report, round.evaluation-quorum is %s; %s"
-              .formatted(reports.size(), asked, share, reason);
+          asked == 0
+              ? "no loss: no site has reported one; the first task was " + sites.get(0).reason()
+              : "no loss: %d of %d sites gave a valid report, round.evaluation-quorum is %s; %s"
+                  .formatted(reports.size(), asked, share, reason);
     }
     return new RoundRecord.HeldOut(
         stated ? loss.loss() : null,

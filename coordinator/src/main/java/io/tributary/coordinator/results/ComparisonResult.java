@@ -287,6 +287,11 @@ public record ComparisonResult(
     List<Sheet.Section> sections = new ArrayList<>();
     for (ComparedScore score : scores()) {
       String title = "Models by " + score.title();
+      List<String> covered = sitesOf(rowsOf(score));
+      List<String> others = new ArrayList<>(sitesOf(rows));
+      others.removeAll(covered);
+      others.addAll(missingSites.keySet());
+      String total = new ScoredSites(covered, others).count();
       sections.add(
           new Sheet.Table(
               title,
@@ -297,7 +302,7 @@ public record ComparisonResult(
                   score.title() + " (95% CI)",
                   "less the first (95% CI)",
                   "it is"),
-              rowsOf(score).stream().map(ComparisonResult::forPeople).toList()));
+              rowsOf(score).stream().map(row -> forPeople(row, total)).toList()));
       sections.add(
           new Sheet.CsvOnly(
               new Sheet.Table(
@@ -311,9 +316,9 @@ public record ComparisonResult(
     return sections;
   }
 
-  private static List<Object> forPeople(Row row) {
+  private static List<Object> forPeople(Row row, String total) {
     return Sheet.row(
-        Objects.toString(row.site, ALL),
+        Objects.toString(row.site, total),
         row.records,
         row.model,
         Interval.text("%.", row.value, row.interval),
