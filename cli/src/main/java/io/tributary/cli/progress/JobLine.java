@@ -207,7 +207,8 @@ public final class JobLine {
       }
       JobStatus.Site seen = OUT.contains(site.state()) ? null : counted.get(site.site());
       if (seen != null) {
-        done += counts ? seen.done() : seen.total(); // it has gone on to what comes after
+        // In any other state it has gone on to what comes after.
+        done += site.state().equals(step) ? seen.done() : seen.total();
         total += seen.total();
       }
     }

@@ -127,6 +127,15 @@ class LiveLineTest {
   }
 
   @Test
+  void uncountedWorkIsNotTakenForFinished() {
+    JobLine job = new JobLine(1, () -> nanos);
+    for (Long step : new Long[] {0L, null}) {
+      assertThat(line(job, training(null, site("north", "training", step))))
+          .isEqualTo("round 1 of 2: step 0 of 8 at north");
+    }
+  }
+
+  @Test
   void whatIsPrintedStandsAboveTheLineAndNothingOfItIsLost() {
     LiveLine line = new LiveLine(out, out, true, () -> nanos);
     PrintStream log = line.beside(out);

@@ -8,6 +8,7 @@ import io.tributary.client.process.TorchTrainer;
 import io.tributary.client.terms.TaskOrder;
 import io.tributary.client.train.model.ModelTrainer;
 import io.tributary.common.job.JobSpec;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.TransformerConfig;
 import io.tributary.training.TrainingEngine;
 import io.tributary.training.decode.DecodingEngines;
@@ -69,8 +70,8 @@ final class SiteEngines {
     }
   }
 
-  DecodingEngine.Factory decoders() {
-    return pretrained == null ? DecodingEngines.cached() : pretrained.decoders();
+  DecodingEngine.Factory decoders(ModelConfig model) {
+    return pretrained == null ? DecodingEngines.cached() : pretrained.decoders(model);
   }
 
   MemoryNeed need(TransformerConfig model) {

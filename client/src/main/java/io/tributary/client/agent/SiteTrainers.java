@@ -216,7 +216,7 @@ public final class SiteTrainers implements LocalTrainer {
   @Override
   public ComparisonCounts compare(ComparisonTask task, TaskControl control) {
     return trainer(task.job()) instanceof ModelTrainer own
-        ? own.compare(task, engines.decoders(), control)
+        ? own.compare(task, engines::decoders, control)
         : LocalTrainer.super.compare(task, control);
   }
 

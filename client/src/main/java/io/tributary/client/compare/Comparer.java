@@ -23,6 +23,7 @@ import io.tributary.common.model.AnalysisRules;
 import io.tributary.common.model.BaseFiles;
 import io.tributary.common.model.Feature;
 import io.tributary.common.model.InitialWeights;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDescription;
 import io.tributary.common.scores.ComparedScore;
 import io.tributary.common.scores.ComparisonCounts;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +51,7 @@ public final class Comparer {
   private final JobSpec job;
   private final SharedRecords records;
   private final TrainingEngine engine;
-  private final DecodingEngine.Factory decoders;
+  private final Function<ModelConfig, DecodingEngine.Factory> decoders;
   private final int leastCell;
   private final boolean mainScoreOnly;
   private @Nullable AskedQuestions questions; // drawn for the first model, and asked of all
@@ -58,7 +60,7 @@ public final class Comparer {
       ComparisonTask task,
       SiteData data,
       TrainingEngine engine,
-      DecodingEngine.Factory decoders,
+      Function<ModelConfig, DecodingEngine.Factory> decoders,
       int leastCell) {
     this.job = task.job();
     this.records = new SharedRecords(task, data);
@@ -164,7 +166,8 @@ public final class Comparer {
     engine.close(); // or an earlier job's model would stay in memory beside this one
     try (GenerationPredictor predictor =
         new GenerationPredictor(
-            new LanguageModel(asked, decoders, engine.threads(), beforeStep),
+            new LanguageModel(
+                asked, decoders.apply(reading.modelConfig()), engine.threads(), beforeStep),
             true,
             Math.max(
                 questions.maxTokens(),

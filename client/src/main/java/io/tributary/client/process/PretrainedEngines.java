@@ -216,12 +216,12 @@ public final class PretrainedEngines implements LanguageModelEngine.Factory, Aut
     return engine;
   }
 
-  /** Returns what generates text here. */
-  public DecodingEngine.Factory decoders() {
-    return (model, parameters, sequences) ->
-        needsPyTorch(model)
-            ? new TorchDecoder(runtime, (TransformerConfig) model, parameters, sequences, true)
-            : DecodingEngines.cached().open(model, parameters, sequences);
+  /** Returns what generates a model's text here. Only an unwrapped factory shares prompts. */
+  public DecodingEngine.Factory decoders(ModelConfig model) {
+    return needsPyTorch(model)
+        ? (config, parameters, sequences) ->
+            new TorchDecoder(runtime, (TransformerConfig) config, parameters, sequences, true)
+        : DecodingEngines.cached();
   }
 
   @Override

@@ -34,6 +34,7 @@ import io.tributary.common.job.ComparisonJob;
 import io.tributary.common.job.JobSpec;
 import io.tributary.common.job.Method;
 import io.tributary.common.model.Feature;
+import io.tributary.common.model.ModelConfig;
 import io.tributary.common.model.ModelDirectory;
 import io.tributary.common.model.TableConfig;
 import io.tributary.common.model.TextModelConfig;
@@ -65,6 +66,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -274,12 +276,14 @@ public final class ModelTrainer implements LocalTrainer {
 
   @Override
   public ComparisonCounts compare(ComparisonTask task, TaskControl control) {
-    return compare(task, DecodingEngines.cached(), control);
+    return compare(task, _ -> DecodingEngines.cached(), control);
   }
 
   /** The same with the engines that a site has chosen for generating text. */
   public ComparisonCounts compare(
-      ComparisonTask task, DecodingEngine.Factory decoders, TaskControl control) {
+      ComparisonTask task,
+      Function<ModelConfig, DecodingEngine.Factory> decoders,
+      TaskControl control) {
     return new Comparer(task, data.get(0), engine, decoders, leastCell).counts(control);
   }
 
